@@ -1,4 +1,8 @@
-"""Apply a dispatcher's egress settings when it starts: log the blocked handlers, and retry what is allowed again."""
+"""Check endpoints against the egress settings when a dispatcher starts.
+
+Those settings decide which hosts and addresses Relay may send to, and may have changed since the last start. Log each
+handler that they block, and retry the blocked deliveries of each endpoint that they now allow.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +29,7 @@ CONCURRENT_LOOKUPS = 16
 
 @asynccontextmanager
 async def check_blocked_handlers(database: Database, dialer: Dialer) -> AsyncIterator[None]:
-    """Run the check beside the block, so that slow DNS delays neither the start nor the shutdown."""
+    """Run the check in the background during the `with` block, so that slow DNS delays neither start nor shutdown."""
     # Read these before any delivery, because a success clears an endpoint's last error.
     endpoints = await possibly_blocked_endpoints(database, WEBHOOKS)
     task = asyncio.create_task(_check_all(database, dialer, endpoints))
@@ -43,7 +47,7 @@ async def _check_all(database: Database, dialer: Dialer, endpoints: Sequence[End
     with closing(dialer):
         for start in range(0, len(endpoints), CONCURRENT_LOOKUPS):
             batch = endpoints[start : start + CONCURRENT_LOOKUPS]
-            rejections = await asyncio.gather(*(_check(dialer, each) for each in batch))
+            rejections = await asyncio.gather(*(_check(dialer, endpoint_to_check) for endpoint_to_check in batch))
             for endpoint, rejection in zip(batch, rejections, strict=True):
                 if rejection is None:
                     await _retry(database, endpoint)

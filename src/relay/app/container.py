@@ -24,20 +24,21 @@ CURRENT_KEY_LINK = "api-key.current"
 """If a volume has the keys of several installations, this symlink selects one for the container's commands."""
 
 LATER_KEY_FILE = re.compile(r"api-key\.\d+")
+"""The name of a further installation's key on the same volume, such as `api-key.2`."""
 PENDING_FILES = "api-key.*.pending"
 """A secret is saved under such a name before it becomes valid, so that a crash cannot lose the only key."""
 
 
 def check_data_directory(directory: Path, warn: Callable[[str], None]) -> None:
     """Raise `CannotRun` if the embedded database cannot write to the directory. Warn if its data would not last."""
-    existing = next(each for each in (directory, *directory.parents) if os.access(each, os.F_OK))
+    existing = next(path for path in (directory, *directory.parents) if os.access(path, os.F_OK))
     if not os.access(existing, os.W_OK | os.X_OK):
         raise CannotRun(
             f"User {os.geteuid()} cannot write to {existing}. Mount a writable volume there, or set DATABASE_URL. For "
             f"a directory of the host, first run `chown -R {os.geteuid()} DIRECTORY`. On Kubernetes, set fsGroup. If "
             "your platform gives volumes to root, run the container as root (on Railway, set RAILWAY_RUN_UID=0)."
         )
-    if is_on_volume(existing) is False:
+    if is_on_volume(existing) is False:  # None means unknown.
         warn(
             f"{directory} is not on a volume, so removing this container deletes all events, endpoints and keys. "
             f"Add `-v relay:{directory}`, or set DATABASE_URL."

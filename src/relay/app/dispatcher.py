@@ -106,9 +106,10 @@ ROLLUP_TIMEOUT_SECONDS = 900.0
 @dataclass(frozen=True, slots=True)
 class _Pools:
     claims: Database
-    records: Database
+    records: Database  # For recording attempts and reading endpoints.
     housekeeping: Database
     retention: Database
+    # For publishing due deliveries to the broker. None without a broker.
     announcing: Database | None
 
 
@@ -157,8 +158,9 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
 async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
     """Apply changed settings at startup.
 
-    If circuit breakers are now disabled, close the open ones. Store the rules of earlier releases' handlers. Warn about
-    endpoints whose request timeout is longer than RELAY_LEASE_SECS allows.
+    If circuit breakers are now disabled, close the open ones. Store the default retry and timeout options in the
+    handlers that earlier releases created. Warn about endpoints whose request timeout is longer than RELAY_LEASE_SECS
+    allows.
     """
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
     await HandlerStore(pools.records).upgrade(_handler_defaults(settings))
@@ -293,7 +295,8 @@ def send_limits(settings: Settings) -> SendLimits:
         # concurrency is already limited before its requests start.
         connections_per_host=settings.global_concurrency,
         pool=settings.http_pool,
-        # A hanging lookup outlives its request by up to 15 seconds. One tenant's must not use up everyone's limit.
+        # A hanging lookup outlives its request by up to 15 seconds. The limit is high, so that one tenant's hanging
+        # lookups cannot use it up.
         resolver=ResolverLimits(
             max_lookups=max(ResolverLimits().max_lookups, LOOKUPS_PER_SLOT * settings.global_concurrency)
         ),

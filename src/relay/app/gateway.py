@@ -119,6 +119,7 @@ API_SECONDS = 8.0
 """The timeout for an API request's database queries."""
 
 DEFAULT_ANONYMOUS = AnonymousLimits()
+"""The limits on the connections and memory of clients that have not authenticated yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,7 +127,7 @@ class _Pools:
     appends: Database
     wakeups: Database
     checks: Database
-    barrier: Database
+    barrier: Database  # For the `Barrier`, which waits until enough standbys have a commit.
     api: Database
 
 

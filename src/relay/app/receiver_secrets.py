@@ -28,7 +28,7 @@ def read_receiver_secrets(path: Path) -> RegisteredSecrets:
         raise CannotRun(f"Cannot read {path}: {error.strerror}. Run Relay as the file's owner.") from error
     except ValueError as error:
         raise CannotRun(f"{path} is corrupt. {advice}") from error
-    if not isinstance(stored, Mapping) or not all(isinstance(each, list) for each in stored.values()):
+    if not isinstance(stored, Mapping) or not all(isinstance(texts, list) for texts in stored.values()):
         raise CannotRun(f"{path} is corrupt. {advice}")
     return {name: tuple(Secret(str(text)) for text in texts) for name, texts in stored.items()}
 
@@ -37,5 +37,5 @@ def write_receiver_secrets(path: Path, registered: RegisteredSecrets) -> None:
     """Save the secrets. May raise `OSError`."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     write_atomically(
-        path, json.dumps({name: [each.expose() for each in secrets] for name, secrets in registered.items()})
+        path, json.dumps({name: [secret.expose() for secret in secrets] for name, secrets in registered.items()})
     )

@@ -112,6 +112,7 @@ async def run_service(
 
     May raise `CannotRun` or `SettingsError`.
     """
+    # These calls only validate the settings, so that a mistake is reported before any worker starts.
     broker_address(settings)
     if settings.database_url is None:
         embedded.embedded_dsn(settings.data_dir.expanduser().absolute())

@@ -78,7 +78,10 @@ async def _shielded(task: asyncio.Task[None]) -> None:
 
 def local_roles(*, receiver: bool, single_process: bool = False) -> list[Role]:
     """Return the roles that `run_local_stack` runs as child processes, in the order in which they start."""
-    return [*([Role.RECEIVER] if receiver else []), *([] if single_process else [Role.DISPATCHER, Role.GATEWAY])]
+    roles = [Role.RECEIVER] if receiver else []
+    if not single_process:
+        roles += [Role.DISPATCHER, Role.GATEWAY]
+    return roles
 
 
 @asynccontextmanager
@@ -101,7 +104,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
     about recoverable problems.
     """
     data_dir = settings.data_dir.expanduser().absolute()
-    broker_address(settings)
+    broker_address(settings)  # Rejects an invalid RELAY_BROKER_URL before anything starts.
     _check_replicas(settings, replicas)
     _check_volume(settings, data_dir, warn, container=container)
     async with AsyncExitStack() as stack:
@@ -109,7 +112,9 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
         for listener in listeners.values():
             stack.enter_context(listener)
         warn_if_ipv6_only(bound_address(listeners[Role.GATEWAY]), warn)
-        urls = {role: local_url(bound_address(each), url_scheme(role, settings)) for role, each in listeners.items()}
+        urls = {
+            role: local_url(bound_address(listener), url_scheme(role, settings)) for role, listener in listeners.items()
+        }
         database_supervisor = await stack.enter_async_context(_database(settings, replicas, log, warn))
         has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)
         if container and settings.database_url is not None:
@@ -174,10 +179,15 @@ async def _blocked_handler_warnings(settings: Settings) -> list[str]:
     """Check the handlers' URLs without waiting for DNS. The dispatcher also logs those whose addresses are blocked."""
     async with find_installation(settings).database("relay up", 1) as database:
         with database_errors():
-            handlers = [each for each in await possibly_blocked_endpoints(database, WEBHOOKS) if each.is_own_handler]
+            endpoints = await possibly_blocked_endpoints(database, WEBHOOKS)
     policy = egress_policy(settings)
-    results = [(each.name, check_url(policy, each.url)) for each in handlers]
-    return describe_blocked_handlers([(name, each) for name, each in results if isinstance(each, EgressRejection)])
+    blocked = []
+    for endpoint in endpoints:
+        if endpoint.is_own_handler:
+            result = check_url(policy, endpoint.url)
+            if isinstance(result, EgressRejection):
+                blocked.append((endpoint.name, result))
+    return describe_blocked_handlers(blocked)
 
 
 async def _prepare_database(settings: Settings, log: LogMessage, *, key_directory: Path | None) -> bool:
@@ -187,7 +197,8 @@ async def _prepare_database(settings: Settings, log: LogMessage, *, key_director
     """
     installation = find_installation(settings)
     await check_all_connections(installation, settings)
-    if migrations()[0].name in await migrate_database(installation, log):
+    applied = await migrate_database(installation, log)
+    if migrations()[0].name in applied:
         place = "the database at DATABASE_URL" if settings.database_url else settings.data_dir.expanduser().absolute()
         log(f"Created a new, empty installation in {place}")
     if settings.initial_api_key is not None:

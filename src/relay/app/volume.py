@@ -1,6 +1,7 @@
-"""Remember that a data directory belongs to an external database, and keep its secrets private.
+"""Remember that a data directory was used with an external database, and keep the directory's secrets private.
 
-Otherwise, a container that loses DATABASE_URL would accept events into an empty or outdated embedded database.
+Without that record, a container that loses DATABASE_URL would accept events into an empty or outdated embedded
+database.
 """
 
 from __future__ import annotations
@@ -59,8 +60,8 @@ def check_not_external(directory: Path, initial_key: Secret | None) -> None:
     try:
         has_database = bool(existing_replicas(directory))
         evidence = [directory / EXTERNAL_FILE] if (directory / EXTERNAL_FILE).exists() else []
-        # Version 0.4.0 left only the key that it generated.
-        # An encryption key beside it shows that the database was embedded, and that someone has deleted it.
+        # Version 0.4.0 wrote no record. With an external database, it left only the API key that it generated.
+        # If an encryption key is there too, the database was embedded instead, and someone has deleted it.
         key = None if has_database or (directory / KEY_FILE).exists() else read_or_none(directory / API_KEY_FILE)
     except OSError as error:
         raise CannotRun(

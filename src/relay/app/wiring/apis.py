@@ -70,7 +70,8 @@ def create_apis(
     if settings.console:
         app = mount("/console", pages, app)
     svix_api = LazyApp(lambda: svix_app.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES))
-    return route_by_prefix(svix.PREFIX, svix_api, route_by_prefix(svix.INGEST_PREFIX, svix_api, app))
+    app = route_by_prefix(svix.INGEST_PREFIX, svix_api, app)
+    return route_by_prefix(svix.PREFIX, svix_api, app)
 
 
 def _console_deps(

@@ -1,4 +1,4 @@
-"""Export the stored status of backups as metrics. This does not depend on the schedule, which may have stopped."""
+"""Export the stored status of backups as metrics. This runs apart from the backup task, which may have stopped."""
 
 from __future__ import annotations
 

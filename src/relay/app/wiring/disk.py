@@ -36,7 +36,7 @@ async def monitor_disk(forecast: DiskForecast, runtime: Runtime, emit: Listener)
 
 @asynccontextmanager
 async def track_backlog(forecast: DiskForecast, runtime: Runtime) -> AsyncIterator[None]:
-    """Keep the count of pending deliveries current, including while re-drives use the reserve."""
+    """Keep counting the pending deliveries during the block, because the disk forecast needs their number."""
     async with background_task(_track_backlog(forecast, runtime), name="counting the backlog"):
         yield
 
@@ -44,7 +44,7 @@ async def track_backlog(forecast: DiskForecast, runtime: Runtime) -> AsyncIterat
 async def _track_backlog(forecast: DiskForecast, runtime: Runtime) -> None:
     while True:
         with suppress(StoreUnavailable):  # Claims report the outage. The last count is kept.
-            if forecast.cached_status() is None:
+            if forecast.cached_status() is None:  # The database is external.
                 return
             await forecast.count_backlog()
         await runtime.sleep(INTERVAL_SECONDS)
@@ -59,12 +59,13 @@ async def _monitor(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> 
         except StoreUnavailable:
             pass  # Readiness checks and appends report the outage. The last measurement is kept.
         else:
-            if status is None:
+            if status is None:  # The database is external.
                 return
             space, days = status.space, status.days_left
             emit(DiskMeasured(space.total, space.available, math.inf if days is None else days * 86_400))
             recent.append(status.state)
-            if (worst := max(recent, key=list(DiskState).index)) is not state:
+            worst = max(recent, key=list(DiskState).index)  # The states are declared from best to worst.
+            if worst is not state:
                 report_change(state, worst, status, emit)
                 state = worst
         await runtime.sleep(INTERVAL_SECONDS)

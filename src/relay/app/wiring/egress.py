@@ -1,7 +1,7 @@
-"""Build the egress policy and the platforms' URLs from the settings.
+"""Build the egress policy, which limits where Relay may send, and the URLs of chat and cloud platforms.
 
-The gateway validates URLs when an endpoint is saved, and the dispatcher validates URLs and addresses before each send.
-Both use this module, so the same settings give the same results.
+Both come from the settings. The gateway validates URLs when an endpoint is saved, and the dispatcher validates URLs and
+addresses before each send. Both processes use this module, so the same settings give the same results.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def egress_policy(settings: Settings) -> EgressPolicy:
 
 
 def remedies(rejections: Sequence[EgressRejection]) -> list[str]:
-    """Return the remedy for each rejection. One restart adds all the missing entries."""
+    """Return the remedy for each rejection. It lists every host to allow, so that one restart is enough."""
     entries = ",".join(sorted({rejection.missing_entry for rejection in rejections if rejection.missing_entry}))
     add_entries = f"Restart with RELAY_EGRESS_ALLOW_HOSTS={entries}, and keep any entries that it already has."
     return [add_entries if rejection.missing_entry else f"The reason: {rejection.detail}." for rejection in rejections]
@@ -102,4 +102,5 @@ def _resolve_bind(bind: BindAddress) -> list[Address]:
         found = socket.getaddrinfo(bind.host, None, type=socket.SOCK_STREAM)
     except OSError:  # A hostname that does not resolve cannot point back to Relay.
         return []
+    # Drop an IPv6 address's zone, as in `fe80::1%eth0`.
     return [ip_address(str(address[0]).partition("%")[0]) for _, _, _, _, address in found]

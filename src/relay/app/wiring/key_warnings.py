@@ -18,23 +18,26 @@ async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool)
     """Return warnings about encryption keys that need the operator's attention. May raise `StoreUnavailable`.
 
     With `identify_keys`, decrypt each secret that was stored without a key ID to find out which key it uses.
+
+    A key is retired once `relay admin reencrypt` has moved its secrets to the newest key.
     """
     reencryption = Reencryption(database, vault)
     # Identifying a key by decryption takes about 20 µs per secret.
     counts = await reencryption.count_secrets(identify_keys=identify_keys)
-    markers = await registered_keys(database, vault)
+    retired_by_key = await registered_keys(database, vault)
     warnings = []
     if counts.unreadable and await reencryption.has_users_without_key():
         problem = f"{_secrets(counts.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
         warnings.append(f"{problem}. Run `relay admin reencrypt` to list the affected endpoints and sources.")
+    # An `unnamed` secret's key was not identified. With several keys, it may be an older one.
     outdated = counts.older + (counts.unnamed if len(vault.key_ids) > 1 else 0)
-    has_active_old_key = any(not is_retired for key_id, is_retired in markers.items() if key_id != vault.newest)
-    if (outdated or has_active_old_key) and not markers.get(vault.newest):
+    has_active_old_key = any(not is_retired for key_id, is_retired in retired_by_key.items() if key_id != vault.newest)
+    if (outdated or has_active_old_key) and not retired_by_key.get(vault.newest):
         warnings.append(
             f"{_secrets(outdated)} encrypted with an older key in RELAY_SECRET_KEYS. Restart every gateway and "
             "dispatcher with the newest key first, run `relay admin reencrypt`, then remove the older key."
         )
-    retired = sum(1 for is_retired in markers.values() if is_retired)
+    retired = sum(1 for is_retired in retired_by_key.values() if is_retired)
     if retired and len(vault.key_ids) > 1:
         names = ", ".join(describe_key(key) for key in await reencryption.keys() if key.is_retired)
         verb, pronoun = inflect(retired, "is", "are"), inflect(retired, "it", "them")

@@ -1,6 +1,7 @@
 """Publish a service's settings in the database, so that `relay doctor` can check those instead of its shell's.
 
-Notices also need two facts from another kind of process: where their links lead, and whether emails can be sent.
+Two facts for notices are published too, because other processes need them: the base URL for links, and whether the
+dispatcher can send email.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ _PUBLISHED = GATEWAY_SETTINGS | {
 
 def published_settings(settings: Settings) -> dict[str, str]:
     """Return the settings that `relay doctor` depends on, as `relay admin config` shows them, with passwords masked."""
-    return {each.name: each.value for each in effective_settings(settings) if each.name in _PUBLISHED}
+    return {setting.name: setting.value for setting in effective_settings(settings) if setting.name in _PUBLISHED}
 
 
 async def publish_settings(database: Database, process: Process, work: WorkerContext) -> None:

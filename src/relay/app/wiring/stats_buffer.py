@@ -49,10 +49,11 @@ class StatsBuffer:
     def __init__(self, store: SignalStore, runtime: Runtime) -> None:
         self._store = store
         self._runtime = runtime
-        self._commits = [0] * signals.BUCKETS
-        self._acks: Counter[str] = Counter()
+        self._commits = [0] * signals.BUCKETS  # A histogram of commit latencies.
+        self._acks: Counter[str] = Counter()  # By tenant.
         self._attempts: Counter[AttemptKind] = Counter()
-        self._has_commits = self._has_unrouted = False
+        self._has_commits = False
+        self._has_unrouted = False  # Whether an event has matched no endpoint since the last flush.
         self._handlers: dict[type[TelemetryEvent], Callable[[Any], None]] = {
             AppendCommitted: self._committed,
             AttemptsRecorded: self._recorded,
@@ -70,24 +71,25 @@ class StatsBuffer:
 
     def _committed(self, event: AppendCommitted) -> None:
         self._has_commits = True
-        for each in event.seconds:
-            self._commits[signals.bucket_index(each)] += 1
+        for seconds in event.seconds:
+            self._commits[signals.bucket_index(seconds)] += 1
 
     def _recorded(self, event: AttemptsRecorded) -> None:
         counts = self._attempts
-        for each in event.attempts:
-            if each.outcome_class is OutcomeClass.DEFERRED or each.is_canceled:
+        for attempt in event.attempts:
+            if attempt.outcome_class is OutcomeClass.DEFERRED or attempt.is_canceled:
                 continue
-            has_failed, is_acked = each.outcome_class is not OutcomeClass.SUCCESS, each.delivery_seconds is not None
-            top_level = each.organization or each.tenant
-            kind = (top_level, each.endpoint_id, latency_bucket(each.send_seconds), has_failed, is_acked)
+            has_failed = attempt.outcome_class is not OutcomeClass.SUCCESS
+            is_acked = attempt.delivery_seconds is not None
+            top_level = attempt.organization or attempt.tenant
+            kind = (top_level, attempt.endpoint_id, latency_bucket(attempt.send_seconds), has_failed, is_acked)
             counts[kind] = counts.get(kind, 0) + 1
             # A customer's acknowledgments are read from its attempts, which saves a write per customer.
-            if is_acked and each.organization is None:
-                self._acks[each.tenant] += 1
+            if is_acked and attempt.organization is None:
+                self._acks[attempt.tenant] += 1
 
     def _acked(self, event: DeliveriesAcked) -> None:
-        self._acks.update([each.tenant for each in event.acks])
+        self._acks.update([ack.tenant for ack in event.acks])
 
     def _dead_lettered(self, event: DeadLettered) -> None:
         self._has_unrouted |= event.reason is DeadReason.NO_ROUTE
@@ -121,7 +123,8 @@ class StatsBuffer:
                 raise
         if self._has_unrouted:
             # Update the dead-letter statistics here too, because there may be no dispatcher to do it.
-            self._has_unrouted = await self._store.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE
+            aggregated = await self._store.aggregate_dead_letters()
+            self._has_unrouted = aggregated == AGGREGATION_BATCH_SIZE  # After a full batch, more may remain.
         # Counts that start during these writes wait for the next flush.
         for _ in range(0, len(self._attempts), COUNTS_PER_WRITE):
             await self._flush_attempts()
