@@ -1,4 +1,7 @@
-"""Explain a backlog that one of Relay's own limits causes."""
+"""Explain a backlog that one of Relay's own limits causes.
+
+A `BacklogLimited` notice has the limit, the backlog's size, and a command that raises the limit.
+"""
 
 from __future__ import annotations
 

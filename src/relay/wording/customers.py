@@ -12,6 +12,7 @@ from collections.abc import Callable
 
 from relay.domain.auth.references import ID_PREFIX
 
+# Matches `tenant acct_acme` and `--tenant acct_acme`. The groups are the dashes, if any, and the ID.
 _MENTION = re.compile(rf"(?<![\w-])(--)?tenant ({ID_PREFIX}[\w-]+)")
 
 

@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 _SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0
 
+# Matches the position just after a formatted timestamp, such as `2026-11-30 09:05:00 UTC`.
 _AFTER_TIMESTAMP = re.compile(r"(?<=:\d\d UTC)")
 
 TICKS = (

@@ -7,6 +7,7 @@ from typing import Protocol
 
 from relay.domain.egress.masking import mask_endpoint_url
 
+# A generated name ends with six random hexadecimal digits.
 _GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
 _WEB_SCHEME = re.compile(r"^https?://", re.IGNORECASE)
 

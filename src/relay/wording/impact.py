@@ -1,4 +1,10 @@
-"""Describe a preview's `impact`: how a change to an endpoint or a schema would have treated recent events."""
+"""Describe a preview's `impact`: how a change to an endpoint or a schema would have treated recent events.
+
+- An impact's `breakdown` has one part for each endpoint or event type that was tried.
+- `unreached` lists the types of which an endpoint would get no events on its new channels.
+- `unlabeled` counts the events that an endpoint would lose because they have no channels.
+- A producer pins a schema by naming its version in the request, instead of using the newest one.
+"""
 
 from __future__ import annotations
 
@@ -89,7 +95,8 @@ def describe_example(example: ImpactExample) -> str:
     A rejected event has no endpoint and can be any customer's, so its tenant is named.
     """
     tenant = "" if example["endpoint"] else f" in {uid_or(example['tenant'], example.get('tenant_uid'))}"
-    return f"{example['event_id']} ({example['type']}{tenant}, {example['received_at'][:19]}Z): {example['reason']}"
+    to_the_second = example["received_at"][: len("YYYY-MM-DDTHH:MM:SS")]
+    return f"{example['event_id']} ({example['type']}{tenant}, {to_the_second}Z): {example['reason']}"
 
 
 def describe_coverage(impact: Impact) -> str:

@@ -1,4 +1,8 @@
-"""Describe an open problem for the overview, `relay top` and `relay doctor`."""
+"""Describe an open problem for the overview, `relay top` and `relay doctor`.
+
+A producer is an application that publishes events. Each `Description` constant is a template, whose placeholders
+`describe_problem` fills in.
+"""
 
 from __future__ import annotations
 
@@ -110,7 +114,7 @@ def describe_problem(problem: OpenProblem) -> Description:
 
 
 def producer_filter(producer: FailingProducer) -> str:
-    """Return the options of `relay events list` for a producer's unsent events, from its latest failed one."""
+    """Return the options of `relay events list` that select a producer's unsent events, up to its latest failure."""
     until = producer.last_at.astimezone(UTC) + timedelta(seconds=1)
     return shlex.join(["--source", producer.name, "--status", "not_sent", "--until", f"{until:%FT%TZ}"])
 

@@ -1,4 +1,9 @@
-"""Describe a change that shortens an endpoint's retries, or that sets a retry limit which is never reached."""
+"""Describe a change that shortens an endpoint's retries, or that sets a retry limit which is never reached.
+
+The warning has the retries `before` and `after` the change. Each has `usual` for most events, and `of_vendors` for
+vendors' events, which can have their own policy. `unused` names a limit in the request that is never reached, and
+`ended_by` names the limit that ends the retries first.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Format the health signals for the console's overview and `relay top`.
 
 The signals are commit latency, the age of the oldest open receipt, and new dead letters. The API supplies each signal's
-status.
+status, which it calls `verdict`. Its `marks` are the thresholds, and `page` means critical.
 """
 
 from __future__ import annotations

@@ -25,11 +25,12 @@ MAX_TIMELINES = 12
 
 STAGE_NAMES = {"B1": "Accepted", "B2": "Stored", "B3": "Sent", "B4": "Confirmed"}
 
+# The sort order of delivery statuses. `delivered` comes last.
 _RANK = {"dead": 0, "pending": 1, "in_flight": 2}
 
 
 class StageStatus(Enum):
-    """The status of an event at one stage."""
+    """The status of an event at one stage: it has passed it, has stopped there, or still has it ahead."""
 
     PASSED = auto()
     STOPPED = auto()
