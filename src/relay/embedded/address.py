@@ -30,8 +30,9 @@ def running_dsn(data_dir: Path) -> str | None:
         credentials = read_credentials(layout.credentials)
         if credentials is None:
             raise UnusableDataDirectory(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
+        is_single_server = existing == REPLICAS[:1]
         # Include replicas that are still being built, because any of them may become the primary.
-        names = REPLICAS if existing != REPLICAS[:1] else existing
+        names = existing if is_single_server else REPLICAS
         return credentials.url(*(_socket_dir(ServerPaths(data_dir, name), existing) for name in names))
 
 
@@ -46,5 +47,6 @@ def _socket_dir(layout: ServerPaths, existing: tuple[str, ...]) -> Path:
     """Return the server's socket directory. If the server is not running, return the directory that it will use."""
     if active := _active_socket_dir(layout):
         return Path(active)
+    # A replica without a data directory will run under the same account as the existing ones.
     owner = layout.replica if layout.replica in existing else existing[0]
     return choose_socket_dir(layout, account_for(ServerPaths(layout.data_dir, owner).cluster))

@@ -1,4 +1,4 @@
-"""The files and directories under `DIR/pg`."""
+"""The files and directories of the embedded PostgreSQL servers, under `pg` in Relay's data directory."""
 
 from __future__ import annotations
 

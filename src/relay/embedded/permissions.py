@@ -56,6 +56,7 @@ def _is_private(cluster: Path, account: Account) -> bool:
 
 
 def _restrict(path: Path, forbidden: int, mode: int, report: Callable[[str], None]) -> None:
+    """Set a path to `mode` if it has any of the `forbidden` permission bits. Report a failure."""
     try:
         if os.access(path, os.F_OK) and not path.is_symlink() and path.stat().st_mode & forbidden:
             with _opened(path) as descriptor:
@@ -65,6 +66,7 @@ def _restrict(path: Path, forbidden: int, mode: int, report: Callable[[str], Non
 
 
 def _reset(descriptor: int, account: Account, mode: int) -> None:
+    """Set the mode of an open file or directory. When Relay runs as root, also give it to the account."""
     status = os.fstat(descriptor)
     if account.is_current:
         if status.st_uid == account.uid:

@@ -74,7 +74,8 @@ class EmbeddedServer:
         Create the data directory if it is missing. Reuse the server if it is already running, even if an earlier Relay
         process started it. Set `cancel` from another thread to abort.
         """
-        self.start_with(StartupProgress(on_progress, cancel.is_set if cancel is not None else bool))
+        is_canceled = cancel.is_set if cancel is not None else lambda: False
+        self.start_with(StartupProgress(on_progress, is_canceled))
 
     def start_with(
         self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False

@@ -1,4 +1,7 @@
-"""Adapt the reserve file and the WAL to the volume's free space while the servers run."""
+"""Adapt the reserve file and the WAL to the volume's free space while the servers run.
+
+The reserve file holds some disk space back, so that Relay can release it when the volume fills up.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +22,11 @@ RETRY_SECONDS = 60.0
 
 
 class SpaceKeeper:
-    """The supervisor's work on one volume."""
+    """The periodic work on the volume that holds the servers' data directories."""
 
     def __init__(self, volume: Volume) -> None:
         self._volume = volume
-        self._limit = 0
+        self._limit = 0  # The `max_wal_size` that was last applied, in bytes, or 0 before the first time.
         self._due_at = 0.0
 
     def step(self, servers: Mapping[Path, PsqlClient], report: Callable[[str], None]) -> None:
@@ -46,8 +49,9 @@ class SpaceKeeper:
         is_replicated = len(self._volume.clusters()) > 1
         for cluster, client in servers.items():
             owner = account_for(cluster).chown_ids
-            # A known limit may have been written by a step whose reload failed.
-            if write_wal_settings(cluster, limit, is_replicated=is_replicated, owner=owner) or self._limit:
+            has_file_changed = write_wal_settings(cluster, limit, is_replicated=is_replicated, owner=owner)
+            # After the first time, reload even an unchanged file. An earlier step may have failed to reload it.
+            if has_file_changed or self._limit:
                 client.query("SELECT pg_reload_conf()")
         self._limit = limit
 
@@ -57,9 +61,9 @@ class SpaceKeeper:
         if not space.is_nearly_full:
             return
         before = wal_bytes(self._volume)
-        if before <= 1.5 * self._limit * space.servers:
+        if before <= 1.5 * self._limit * space.servers:  # Tolerate WAL up to 50% above the limit.
             return
-        for cluster in sorted(servers, key=is_standby):
+        for cluster in sorted(servers, key=is_standby):  # The primary comes first.
             shrink_wal(servers[cluster], is_standby=is_standby(cluster))
         if wal_bytes(self._volume) >= before:
             self._due_at = time.monotonic() + RETRY_SECONDS

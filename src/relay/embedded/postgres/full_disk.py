@@ -1,7 +1,7 @@
 """Find the space that a stopped server needs to start on a full volume.
 
-The reserve file usually provides it. Without that file, Relay deletes caches and logs. It never changes PostgreSQL's
-data files or WAL.
+Relay first releases its reserve file, which holds space back for this purpose. If that is not enough, it deletes caches
+and logs. It never changes PostgreSQL's data files or WAL.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Before sending a signal, Relay verifies that the process is this data directory's server or an orphaned child of that
 server. A pid alone is not enough, because it may have been reused after a crash or a reboot.
+
+`cluster` is always the path of a PostgreSQL data directory. A "stray" is a server whose data directory was deleted or
+replaced. An "orphan" is a child process that outlived its server.
 """
 
 from __future__ import annotations
@@ -14,6 +17,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from itertools import pairwise
 from pathlib import Path
 
 from relay.embedded.errors import ServerInUse
@@ -37,6 +41,7 @@ class PidFile:
     @classmethod
     def parse(cls, text: str) -> PidFile | None:
         """Parse the file. Return None if it does not start with a pid."""
+        # A complete file has eight lines. In single-user mode, the pid is negative.
         lines = [line.strip() for line in text.splitlines()] + [""] * 8
         if not lines[0].lstrip("-").isdecimal():
             return None
@@ -80,7 +85,7 @@ def _is_server(process: ProcessInfo) -> bool:
 
 def _is_confirmed_by_socket(process: ProcessInfo, cluster: Path) -> bool:
     """Identify a server whose command line is unreadable: the pid file names it, and its socket is open."""
-    if process.is_exact:
+    if process.is_exact:  # The command line is readable.
         return False
     pid_file = read_pid_file(cluster)
     return (
@@ -98,8 +103,10 @@ def _data_directory(process: ProcessInfo) -> Path | None:
 
 def _directory_argument(process: ProcessInfo) -> Path | None:
     """Return the server's `-D` argument if it is an absolute path."""
-    named = next((after for arg, after in zip(process.args, process.args[1:], strict=False) if arg == "-D"), None)
-    return Path(named) if named is not None and Path(named).is_absolute() else None
+    for option, value in pairwise(process.args):
+        if option == "-D":
+            return Path(value) if Path(value).is_absolute() else None
+    return None
 
 
 def _is_same(directory: Path, cluster: Path) -> bool:

@@ -14,9 +14,11 @@ from relay.embedded.query import PsqlClient
 from relay.store.disk.volume import Volume, file_size
 
 _SKIPPED_BYTES = 256 * MIB
-"""The most WAL that one call of `shrink_wal` skips, which bounds its time."""
+"""The total size of the spare segments that one call of `shrink_wal` may use up. This bounds its time."""
 
-# PostgreSQL deletes a recycled segment only after it has used it. A switch does nothing in an empty segment.
+# PostgreSQL keeps old WAL segments as spares, and deletes a spare only after it has used it. This statement uses up the
+# spares beyond `max_wal_size` by switching segments once for each. It writes a message first, because a switch does
+# nothing in an empty segment.
 _SKIP_SPARE_SEGMENTS = f"""
     SELECT pg_logical_emit_message(false, 'relay', ''), pg_switch_wal()
     FROM (SELECT sum(size) OVER (ORDER BY name) - pg_size_bytes(current_setting('max_wal_size')) AS excess
@@ -32,12 +34,15 @@ def wal_bytes(volume: Volume) -> int:
 def wal_limit(volume: Volume) -> int:
     """Return each server's `max_wal_size`. The WAL is measured only if its size can affect the result."""
     space = volume.measure()
-    limit = space.wal_limit(0)
-    return limit if limit == space.wal_limit(space.total) else space.wal_limit(wal_bytes(volume))
+    limit_without_wal = space.wal_limit(0)
+    limit_if_all_is_wal = space.wal_limit(space.total)
+    if limit_without_wal == limit_if_all_is_wal:
+        return limit_without_wal
+    return space.wal_limit(wal_bytes(volume))
 
 
 def write_wal_settings(cluster: Path, limit: int, *, is_replicated: bool, owner: tuple[int, int] | None) -> bool:
-    """Return whether the file changed."""
+    """Write the settings file for a `max_wal_size` of `limit` bytes, and return whether it changed."""
     text = wal_settings_text(limit, is_replicated=is_replicated)
     if read_or_none(cluster / WAL_FILE) == text:
         return False

@@ -20,6 +20,8 @@ COPY_TIMEOUT_SECONDS = 6 * 3600.0
 
 REPORT_INTERVAL_SECONDS = 2.0
 
+# Drop any slot of this name, and create it again. `OFFSET 0` keeps the subquery separate, so that it ends the process
+# that uses the slot before the slot is dropped.
 _NEW_SLOT = (
     """
     SELECT pg_drop_replication_slot(slot_name)
@@ -65,6 +67,7 @@ class _ProgressReporter:
         self._next = time.monotonic() + REPORT_INTERVAL_SECONDS
 
     def __call__(self, output: bytes) -> None:
+        # A progress line looks like `1024/4096 kB (25%), 0/1 tablespace`.
         percentages = re.findall(rb"\((\d+)%\)", output)
         if percentages and time.monotonic() >= self._next:
             self._next = time.monotonic() + REPORT_INTERVAL_SECONDS

@@ -63,14 +63,17 @@ class RecoveryAction(Enum):
 
 
 class StandbyWatchdog:
-    """Tracks one standby's progress, and escalates from a restart to a rebuild if it stalls."""
+    """Tracks one standby's progress, and escalates from a restart to a rebuild if it stalls.
+
+    `standstill` is how many seconds a disconnected standby may make no progress before it is restarted.
+    """
 
     def __init__(self, standstill: float) -> None:
         self._standstill = standstill
-        self._limit = standstill
+        self._limit = standstill  # The current wait, which doubles when a stall leads to a rebuild.
         self._restarted = False
-        self._position: str | None = None
-        self._since: float | None = None
+        self._position: str | None = None  # The last known replay position.
+        self._since: float | None = None  # When the current wait began. None while the standby is connected.
 
     def decide(self, now: float, status: StandbyStatus, lsn: str | None) -> RecoveryAction:
         """Decide whether to restart the standby, rebuild it or leave it alone.

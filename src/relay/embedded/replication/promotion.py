@@ -69,6 +69,7 @@ def final_positions(clients: Mapping[str, PsqlClient], progress: StartupProgress
 
 
 def _sample(client: PsqlClient) -> tuple[WalPosition, bool]:
+    """Return a standby's position, and whether it has stopped receiving WAL and has replayed all that it has."""
     ((timeline, position, settled),) = client.query(_POSITION)
     return WalPosition(int(timeline, 16), int(position)), settled == "t"
 

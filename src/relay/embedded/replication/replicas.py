@@ -161,6 +161,7 @@ class EmbeddedReplicas:
             self._connections = max([self._connections, *recorded])
 
     def _keep_space(self, progress: StartupProgress) -> None:
+        """Adapt the servers' WAL limits and the reserved disk space to the volume's free space."""
         self._space = self._space or SpaceKeeper(Volume(self._layout.home))
         running = {self._cluster(name): server.client() for name, server in self._servers.items() if server.alive()}
         self._space.step(running, progress.report)
@@ -185,6 +186,7 @@ class EmbeddedReplicas:
         return self._servers[name]
 
     def _bring_up(self, roles: ServerRoles, progress: StartupProgress) -> bool:
+        """Start the primary, after a failover if needed, and then the standbys. Return whether all are healthy."""
         name = roles.primary if roles.primary is not None else self._fail_over(roles, progress)
         primary = self._server(name)
         if not primary.alive():
@@ -192,6 +194,7 @@ class EmbeddedReplicas:
         if self._group is None:
             return True
         others = self._group.others(name)
+        # Work on a standby is canceled if the primary fails meanwhile.
         standby_progress = StartupProgress(
             progress.report, lambda: progress.is_canceled() or not self._is_healthy(name)
         )
@@ -336,7 +339,8 @@ class EmbeddedReplicas:
 
 
 def _startup_progress(on_progress: Callable[[str], None], cancel: threading.Event | None) -> StartupProgress:
-    return StartupProgress(on_progress, cancel.is_set if cancel is not None else bool)
+    is_canceled = cancel.is_set if cancel is not None else lambda: False
+    return StartupProgress(on_progress, is_canceled)
 
 
 def _deduplicated(report: Callable[[str], None]) -> Callable[[str], None]:
