@@ -1,4 +1,12 @@
-"""Send the notices that are due, to email addresses and to the endpoints that subscribe to them."""
+"""Send the notices that are due, to email addresses and to the endpoints that subscribe to them.
+
+Notices are not queued. Each recipient has a "memory" of the problems that it was notified of, and a notice reports how
+the current problems differ from it. A problem's "subject" is the endpoint, source, tenant or installation that has it.
+`relay.domain.notices.changes` has the rules.
+
+A failure is "widespread" if many of an organization's customers fail at once. It is an "outage" if that happens
+within a day, which suggests a cause on Relay's side.
+"""
 
 from __future__ import annotations
 
@@ -38,9 +46,9 @@ INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, 20.0
 BATCH = 100
 
 TURN_SECONDS = 5.0
-"""How long one organization's notices are sent before the others get a turn and its state is read again.
+"""How long the notifier sends one organization's notices before it moves on to the next organization.
 
-A turn starts with its first notice. Otherwise, a long search would leave time for only one.
+The time counts from the first notice. Otherwise, a long search for due notices would leave time for only one.
 """
 
 
@@ -82,7 +90,10 @@ class Notifier:
         """Give each recipient its most urgent notice."""
         stores = self.stores
         await stores.recipients.prune()
-        operators = await stores.problems.operators() if needs_operator(await _read_installation(stores)) else []
+        installation = await _read_installation(stores)
+        # These are the tenants that are notified about the disk and the backups.
+        operators = await stores.problems.operators() if needs_operator(installation) else []
+        # A suspect is a tenant that may be due a notice. Its `owner` is its top-level tenant.
         suspects = await stores.problems.suspects(operators)
         if not suspects:
             return Round()
@@ -109,7 +120,10 @@ async def _read_installation(stores: NoticeStores) -> Installation:
 
 @dataclass(slots=True)
 class _Check:
-    """One step of the notifier. `mailer` becomes None if the mail server is down, so endpoints do not wait."""
+    """One step of the notifier.
+
+    `mailer` becomes None once the mail server is found to be down, so that notices to endpoints do not wait for it.
+    """
 
     notifier: Notifier
     operators: Collection[str]
@@ -123,13 +137,13 @@ class _Check:
     async def take_turn(self, suspects: Sequence[Suspect], activity: CustomerActivity) -> int:
         """Serve one top-level tenant and its customers, and return the number of notices that were tried."""
         stores, runtime = self.notifier.stores, self.notifier.runtime
-        tried, ends_at = 0, math.inf
+        tried, ends_at = 0, math.inf  # The first notice sets the deadline.
         for start in range(0, len(suspects), BATCH):
             subjects = {suspect.tenant: set(suspect.subjects) for suspect in suspects[start : start + BATCH]}
             recipients = await stores.recipients.available(list(subjects), has_mailer=self.has_mailer)
             for recipient in recipients:
                 subjects[recipient.tenant] |= remembered_subjects(recipient.memory)
-            # The state is read after the memory, so it is never older than another dispatcher's notice.
+            # Read the problems after the memories, so that they are never older than another dispatcher's notice.
             watched = {recipient.tenant: subjects[recipient.tenant] for recipient in recipients}
             tenants = await stores.problems.watch(watched)
             for recipient in recipients:
@@ -149,9 +163,11 @@ class _Check:
     async def _find_due(
         self, recipient: Recipient, reader: Reader, tenant: WatchedTenant, activity: CustomerActivity
     ) -> _Due:
+        """Choose the recipient's next notice: a widespread failure first, then a test, then other problems."""
         stores, memory, now = self.notifier.stores, recipient.memory, recipient.read_at
-        # An end must not overtake a start that an endpoint has yet to receive.
-        may_end, failure = not recipient.awaits_last_notice, recipient.widespread
+        # Do not report the end of a problem while an endpoint may still be waiting for the notice of its start.
+        may_end = not recipient.awaits_last_notice
+        failure = recipient.widespread
         stage = due_stage(failure, activity, now, memory.widespread_sent_at) if failure else None
         if failure and stage and (may_end or stage is not Stage.ENDED):
             undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
@@ -161,7 +177,8 @@ class _Check:
             return _Due(None, (), memory)
         if recipient.is_test_due:
             return _Due(others.write_test(reader, recipient.delay), (), memory)
-        memory = memory.confirming(recipient.arrived)
+        memory = memory.confirming(recipient.arrived)  # Record which earlier notices were delivered.
+        # The observer checks each subject for problems, as this recipient should see them.
         observer = Observer(
             memory,
             recipient.delay,
@@ -186,6 +203,7 @@ class _Check:
         return _Due(notice, [item.finding.key for item in items], memory)
 
     async def _write(self, reader: Reader, items: Sequence[Item]) -> Notice:
+        """Write the notice for `items`, which are problems of one kind."""
         problems, subject = self.notifier.stores.problems, items[0].finding.subject
         if isinstance(subject, Installation):
             return others.write_installation(reader, items[0], subject)
@@ -200,7 +218,7 @@ class _Check:
         return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))
 
     async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:
-        """Store the recipient's memory, and return whether a notice was tried."""
+        """Send the notice if one is due, and store the recipient's memory. Return whether a notice was tried."""
         store, emit = self.notifier.stores.recipients, self.notifier.emit
         token = UUID(bytes=self.notifier.runtime.entropy(16))
         if due.notice is None:

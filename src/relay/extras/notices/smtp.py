@@ -28,6 +28,7 @@ TIMEOUT_SECONDS = 30.0
 
 _PORTS = {"smtp": 25, "smtps": 465}
 _MAX_ERROR_LENGTH = 500
+# A word that is long enough to be a part of the password, in clear text or in base64.
 _LONG_WORD = re.compile(r"[\w+/=]{8,}")
 
 
@@ -72,7 +73,7 @@ class Mailer:
 
     async def send(self, recipient: str, email: Email) -> None:
         """Send an email, or raise `EmailFailed`."""
-        failure: type[EmailFailed] = MailServerUnavailable
+        failure: type[EmailFailed] = MailServerUnavailable  # The error to raise depends on how far sending gets.
         with closing(aiosmtplib.SMTP(local_hostname=self._domain, tls_context=self._tls)) as client:
             try:
                 async with asyncio.timeout(self.timeout):
@@ -132,14 +133,16 @@ class Mailer:
             text = f"{error.code} {self._mask_password(error.message)}"
         else:
             text = self._mask_password(str(error)) or type(error).__name__
-        return "".join(each if each.isprintable() else " " for each in text[:_MAX_ERROR_LENGTH])
+        return "".join(char if char.isprintable() else " " for char in text[:_MAX_ERROR_LENGTH])
 
     def _mask_password(self, text: str) -> str:
         """Mask the password in a response, which may quote all or part of it, as typed or as it was sent."""
         user, password = self._server.user, self._server.password.expose()
         if not password:
             return text
-        forms = [*(b64encode(each.encode()).decode() for each in (f"\0{user}\0{password}", password)), password]
+        auth_plain = b64encode(f"\0{user}\0{password}".encode()).decode()
+        auth_login = b64encode(password.encode()).decode()
+        forms = [auth_plain, auth_login, password]
         for form in forms:
             text = text.replace(form, MASK)
         return _LONG_WORD.sub(lambda word: MASK if any(word[0] in form for form in forms) else word[0], text)

@@ -70,12 +70,16 @@ _OUTAGE = "An outage of Relay itself. Point an uptime monitor on another machine
 
 
 class _Outcome(NamedTuple):
+    """The result of a recipient's latest notice. `result` is None if there was none recently."""
+
     result: NoticeResult | None
     detail: str | None = None
     response: NoticeResponse | None = None
 
 
 class _Subscribed(NamedTuple):
+    """An endpoint that now gets notices. `secret` is set only if Relay has just generated it."""
+
     endpoint_id: UUID
     secret: str | None
     warnings: list[str]
@@ -83,7 +87,7 @@ class _Subscribed(NamedTuple):
 
 @query()
 async def read_notices(ctx: Context, origin: str) -> NoticesShown:
-    """`origin` is the address at which the caller reached Relay."""
+    """List the recipients and settings of notices. `origin` is the address at which the caller reached Relay."""
     recipients = await _show(ctx, await _statuses(ctx))
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
     base_url = None if config.parent else (await ctx.deps.store(NoticeSetup).settings()).base_url
@@ -128,7 +132,10 @@ async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
 
 @command()
 async def remove_recipient(ctx: Context, target: str) -> tuple[RecipientRemoved, Callable[[], Awaitable[None]] | None]:
-    """Unsubscribe a recipient, and delete an endpoint that got only notices. See `remove_endpoint` for the function."""
+    """Unsubscribe a recipient, and delete an endpoint that got only notices.
+
+    If an endpoint was deleted, also return a clean-up function that the caller must run.
+    """
     recipient, clean_up = await _find(ctx, target), None
     if recipient.endpoint_id is None:
         await _change_addresses(ctx, lambda old: [address for address in old if address != recipient.id])
@@ -156,6 +163,7 @@ async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
 
 
 async def _delay(ctx: Context, config: TenantConfig) -> int:
+    """Return the seconds that a problem must last before a notice. A customer falls back to its organization's."""
     if config.notify_after_seconds or config.parent is None:
         return config.notify_after_seconds or TEAM_NOTIFY_AFTER_SECONDS
     organization = await ctx.tenants.get(config.parent)
@@ -189,6 +197,7 @@ async def _change_addresses(ctx: Context, change: Callable[[Sequence[str]], list
 
 
 async def _subscribe(ctx: Context, new: RecipientNew) -> _Subscribed:
+    """Subscribe the endpoint that has the URL, or create one if there is none."""
     url, token = _read_url(ctx, new.target)
     if token and new.secret is not None:
         raise invalid_field("secret", "The webhook URL already contains the token. Omit this one.")

@@ -1,4 +1,10 @@
-"""Write a notice that lists endpoints or sources. Each entry has its facts, and a team also gets its command."""
+"""Write a notice that lists endpoints or sources with the same kind of problem.
+
+Each entry states its facts. A team, meaning any reader who is not a customer, also gets a `relay` command to run.
+
+Each `Item` is one problem. Its `finding.subject` is the endpoint or source, and `finding.problem` is None once the
+problem has ended. Its `report` records the problem's times for this notice, and `previous` is the report before it.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +41,11 @@ _ATTEMPT_MARGIN = timedelta(minutes=5)
 
 
 class _Wording(NamedTuple):
-    """A kind's headlines, which follow a name or a number, its advice, and the console's page for several entries."""
+    """The texts for one kind of notice.
+
+    `one` ends the headline after a name, and `several` after a number. `advice` is for a team, and `for_customer`
+    replaces it for a customer. A notice with several entries links to the console's `page`.
+    """
 
     one: str
     several: str
@@ -196,7 +206,9 @@ def _fit(blocks: Sequence[str]) -> list[str]:
 
 
 def _block(reader: Reader, item: Item, entry: _Entry) -> str:
+    """Format an entry as a paragraph, followed by its command."""
     facts = list(entry.facts)
+    # A problem that keeps returning must stay away for `settle_time` before it counts as ended.
     if item.report.ended_at is None and item.report.returns:
         wait = format_seconds(item.report.settle_time.total_seconds())
         facts.append(f"This has happened before, so its end is reported after {wait} without it.")
@@ -219,7 +231,7 @@ def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> _En
 
 
 def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
-    """Return the console's label, and then the URL for a customer or the name that a team's commands show."""
+    """Return the console's label, followed by the URL for a customer, or by the endpoint's name for a team."""
     label = endpoint_label(endpoint)
     if reader.is_customer:
         other = mask_endpoint_url(endpoint.url)
@@ -269,9 +281,10 @@ def _recovery_advice(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> s
 
 
 def _dead_letter_command(item: Item, endpoint: WatchedEndpoint, reference: str) -> str:
-    """Repeat the command of the notices about an outage if it sends the dead letters, so that the team gets only one.
+    """Return the command that sends an endpoint's dead letters.
 
-    A recovery leaves an endpoint that a user keeps stopped, and the dead letters that a user caused by disabling it.
+    If they come from a reported outage, repeat its `recover` command, so that the team has only one command to run. Use
+    `events resend` instead if a user has stopped or disabled the endpoint, because a recovery would skip them.
     """
     problem, resend = item.finding.problem, f"events resend --state dead --endpoint {reference}"
     if problem is None or problem.outage_since is None:
@@ -387,8 +400,10 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
 
 
 def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
-    report, kept, run = item.report, source.mismatches, rejected_in_a_row(source, item.report.sent_at)
-    # At a source that has worked, the latest rejection may be a scanner's.
+    report = item.report
+    kept = source.mismatches  # The stored requests whose signatures did not match the secret.
+    run = rejected_in_a_row(source, item.report.sent_at)  # The requests rejected since the last accepted one.
+    # If the source has accepted events before, its latest rejection may come from an internet scanner, not the vendor.
     is_scanners = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
     if item.finding.problem is None:
         if report.since is not None and quiet_since(source) <= report.since:
@@ -404,7 +419,8 @@ def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
             yield second_secret_advice(source.provider)
     elif run is not None:
         yield f"It has rejected {count(run.count, 'request')} since {minute(run.since)}."
-        if source.rejection and not (is_scanners and run is source.signed):
+        is_about_another_request = is_scanners and run is source.signed  # That count leaves out scanners.
+        if source.rejection and not is_about_another_request:
             yield source.rejection
     if report.lost:
         yield f"At least {count(report.lost, 'rejected request')} cannot be retried."

@@ -1,4 +1,9 @@
-"""Write the notices that list nothing: about a whole tenant, a whole organization or the installation."""
+"""Write the notices that list nothing: about a whole tenant, a whole organization or the installation.
+
+An `Item` is one problem in a notice. Its `finding.problem` is None once the problem has ended, and its `report` has its
+times. A "producer" is an API key or application source that sends events. A failure is "widespread" if many of an
+organization's customers fail at once.
+"""
 
 from __future__ import annotations
 
@@ -61,6 +66,10 @@ def describe_expiry(item: Item) -> str:
 
 
 def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int, without_customer: int) -> Notice:
+    """Write the notice about `events` events that matched no endpoint.
+
+    `without_customer` counts those that an organization sent without naming a customer.
+    """
     url = reader.link("dead-letters", reason="no_route")
     if item.kind is Kind.EVENTS_LOST:
         return reader.notice(item.kind, "Events without a subscriber were lost", describe_expiry(item), url=url)
@@ -111,6 +120,7 @@ def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
 
 
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
+    """Write the notice about the backups, the disk, or an old PostgreSQL snapshot that slows Relay."""
     kind, url, since = item.kind, reader.link(""), minute(item.report.since or item.report.sent_at)
     if kind in (Kind.BACKUP_FAILING, Kind.BACKUP_RECOVERED):
         facts = one_line(backups.describe_backups(installation.backups))[:_MAX_FACTS_LENGTH]

@@ -1,4 +1,4 @@
-"""The reader of a notice, who decides its names, commands and links."""
+"""Format the names, commands and links in a notice for the recipient who reads it."""
 
 from __future__ import annotations
 
@@ -17,15 +17,17 @@ from relay.domain.plurals import count_of
 _MAX_NAME_LENGTH = 80
 _MAX_NAMES = 5
 
-# Chats and mail programs find mentions, commands and links in plain text.
+# The characters that make a chat or mail program see a mention, link, emoji or command in plain text, as in `@all`,
+# `https://`, `:smile:`, `example.com` (also with a CJK full stop) and `/start`. They are put in brackets.
 _ACTIVE = re.compile(r"@|:(?=/|\S+:)|[.\u3002\uff0e\uff61](?=\w)|(?<!\S)/(?=\w)")
+# The characters that a chat may treat as markup. An underscore is harmless between letters or digits.
 _MARKUP = re.compile(r"[*~|`\\&#]|(?<![^\W_])_|_(?![^\W_])")
 _DELIMITERS = str.maketrans('<>[]"', "()()'")
 
 
 @dataclass(frozen=True, slots=True)
 class Reader:
-    """A tenant's recipient. `base_url` is the gateway's, and is None until one has started."""
+    """A recipient of a tenant's notices. `base_url` is the gateway's address, and is None until one has started."""
 
     tenant: str
     tenant_name: str
@@ -41,7 +43,8 @@ class Reader:
     def name(self, text: str, *, by_customer: bool) -> str:
         """Return a name that fits on a line.
 
-        A customer's text is quoted, and cannot mention or link, except in an email to that customer.
+        `by_customer` means that a customer chose the text. Such text is quoted, and its mentions and links are
+        disabled, except in an email to that customer.
         """
         text = one_line(text if len(text) <= _MAX_NAME_LENGTH else f"{text[:_MAX_NAME_LENGTH]}...").strip()
         if by_customer and not (self.is_customer and self.is_email):
@@ -99,6 +102,6 @@ def since_option(time: datetime) -> str:
 
 
 def count(number: int, noun: str) -> str:
-    """Like `count_of`, for a number that is counted only up to a limit."""
+    """Format a count, such as "3 events". Counting stops at `MAX_COUNTED`, so that number gets "at least"."""
     text = count_of(number, noun)
     return f"at least {text}" if number >= MAX_COUNTED else text
