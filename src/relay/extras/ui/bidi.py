@@ -20,6 +20,7 @@ def reveal_bidi_controls(html: str) -> str:
 
 
 def _replace(found: re.Match[str]) -> str:
+    """Show a bare control as a code point. In a tag, do so only in visible attributes, and escape the others."""
     if not found[0].startswith("<"):
         return _as_code_points(found)
     tag = _VISIBLE_ATTRIBUTE.sub(_as_code_points, found[0])

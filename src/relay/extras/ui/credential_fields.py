@@ -1,4 +1,8 @@
-"""Convert the credentials that transports declare to and from form values, such as `login_username`."""
+"""Convert an endpoint's credentials to and from form values.
+
+Each transport, such as a queue, declares its credentials. A credential is an object with several fields, and each field
+has an input named after both. The input `login_username` holds the field `username` of `login`.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,7 @@ FIELDS = {
 }
 """The credential and field behind each input."""
 
-# A pasted password can contain any character, including `/` and `@`.
+# The `user:password@` part of a URL. A pasted password can contain any character, including `/` and `@`.
 _USERINFO = re.compile(r"^([^/]*//).+@", re.DOTALL)
 _MASKED_USERINFO = rf"\1{MASK}@"
 
@@ -75,7 +79,10 @@ def mask_login(url: str) -> str:
 
 
 def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, Any]:
-    """Return the edited credential objects. A new URL counts as an edit, because a customer must resend them."""
+    """Return the credentials whose inputs differ from `before`, with None for one that was emptied.
+
+    A new URL counts as an edit of every submitted credential, because a customer must then send them again.
+    """
     edited = {key for key in form if form[key] != before.get(key, "")}
     body = {}
     for name in CREDENTIALS:
@@ -97,7 +104,10 @@ def _read_credential(name: str, form: Mapping[str, str], before: Mapping[str, st
 
 
 def refused_input(detail: str) -> str | None:
-    """Return the input that a `url_refused` error is about, if it is a credential's. Such an error has no pointer."""
+    """Return the input that a `url_refused` error is about, or None if it is not about a credential.
+
+    That error has no JSON Pointer. Its detail starts with `credential.field: ` instead.
+    """
     key = detail.partition(": ")[0].replace(".", "_")
     return key if key in FIELDS else None
 

@@ -10,7 +10,9 @@ from markupsafe import Markup, escape
 MAX_TOKENS = 4000
 """The text after this many tokens stays plain, which bounds the number of elements on a page."""
 
+# The start of a JSON object or array, such as `{"` or `[1`.
 _START = re.compile(r'\s*(?:\{\s*["}]|\[\s*[\[\]{"\d-])')
+# A string, a number, `true`, `false` or `null`. The empty group `colon` matches after a string that is a key.
 # A string's closing quote is optional, so that an unterminated one is scanned only once.
 _TOKEN = re.compile(
     r'(?P<string>"(?:[^"\\\n]|\\.)*+"?)(?P<colon>(?=\s*:))?|(?P<literal>-?\d[\d.eE+-]*|\b(?:true|false|null)\b)'

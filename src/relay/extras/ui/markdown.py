@@ -48,16 +48,18 @@ def to_html(text: str, limit: int = MAX_CHARACTERS) -> Markup:
 
 def summary(text: str) -> str:
     """Return the first paragraph or heading as plain text."""
-    first = next((each.children for each in _parse(text, SUMMARY_CHARACTERS) if each.children), [])
-    return "".join(" " if each.type.endswith("break") else each.content for each in first)
+    first = next((token.children for token in _parse(text, SUMMARY_CHARACTERS) if token.children), [])
+    return "".join(" " if token.type.endswith("break") else token.content for token in first)
 
 
 def _parse(text: str, limit: int) -> list[Token]:
     if len(text) > limit:
         text = f"{text[:limit]}\N{HORIZONTAL ELLIPSIS}"
-    # Short rows are padded, so a little text can describe a huge table.
-    cells = max(line.count("|") for line in text.split("\n")) * len(text.splitlines())
-    return (_WITH_TABLES if cells <= limit // _CHARACTERS_PER_CELL else _WITHOUT_TABLES).parse(text)
+    # Short rows are padded, so a little text can describe a huge table. Such text is parsed without tables.
+    columns = max(line.count("|") for line in text.split("\n"))
+    cells = columns * len(text.splitlines())
+    parser = _WITH_TABLES if cells <= limit // _CHARACTERS_PER_CELL else _WITHOUT_TABLES
+    return parser.parse(text)
 
 
 def _walk(blocks: Sequence[Token]) -> Iterator[Token]:

@@ -1,4 +1,9 @@
-"""Describe an endpoint's own signature format, and write code that verifies it."""
+"""Describe an endpoint's custom signature format, and generate Python and Node code that verifies it.
+
+`hmac` is the endpoint's field of that name, and `scheme` is its parsed form. `scheme.signed_text` is a template such as
+`{timestamp}.{body}`. The signature header can be a list, such as `t=1700000000,v1=abc`, where `t=` is the
+`timestamp_prefix` and `v1=` is the `prefix`.
+"""
 
 from __future__ import annotations
 
@@ -41,17 +46,19 @@ def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     secret = "the secret's text" if key == "text" else f"the secret, decoded from {key}"
     encoding = "uppercase hex" if scheme.is_uppercase else scheme.encoding
     yield "Signature", "", f"HMAC-{scheme.algorithm.upper()} in {encoding}. The key is {secret}."
-    yield "Signed text", json.dumps(scheme.signed_text)[1:-1], ""
+    yield "Signed text", json.dumps(scheme.signed_text)[1:-1], ""  # Escape line breaks, but add no quotes.
     if scheme.timestamp_prefix:
         yield "Timestamp", "", _TIME_NAMES[_time_format(hmac)]
     if scheme.timestamp_header:
         unit = _time_format(hmac, "timestamp_header_format")
         yield "Timestamp header", hmac["timestamp_header"], f"in {_TIME_NAMES[unit]}"
     if scheme.lists_signatures:
-        yield "During a rotation", f"{value}{{new}}{joiner}{'' if scheme.shares_prefix else scheme.prefix}{{old}}", ""
+        second_prefix = "" if scheme.shares_prefix else scheme.prefix
+        yield "During a rotation", f"{value}{{new}}{joiner}{second_prefix}{{old}}", ""
 
 
 def python_code(hmac: Mapping[str, Any], secret: str) -> str:
+    """Return a Python module with a `verify` function. `header` and `part` return source code for expressions."""
     scheme = parse_format(hmac)
 
     def header(name: str) -> str:
@@ -88,6 +95,7 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
 
 
 def node_code(hmac: Mapping[str, Any], secret: str) -> str:
+    """Return the same as `python_code`, for Node."""
     scheme = parse_format(hmac)
 
     def header(name: str) -> str:
@@ -141,6 +149,7 @@ def _joiner(scheme: Hmac) -> str:
 
 
 def _parts(scheme: Hmac) -> list[str]:
+    """Split the signed text into its placeholders and the literal text between them."""
     return [part for part in PLACEHOLDER.split(scheme.signed_text) if part]
 
 

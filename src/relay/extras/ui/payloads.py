@@ -23,8 +23,10 @@ _MAX_INDENT = 64
 _MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
 _HEX_ROW = 16
 
+# A JSON string, a punctuation mark, or a bare value such as a number.
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[\[\]{},:]|[^\s\[\]{},:"]+')
 _CONTROL_CATEGORIES = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
+# Whitespace, and the zero-width joiners that emoji and some scripts need.
 _HARMLESS = "\t\n\r\u200c\u200d"
 
 
@@ -48,7 +50,7 @@ class PayloadView:
 
 
 def shown(body: bytes, size: int = 0, content_type: str = "") -> PayloadView:
-    """Format a payload. Given its `size`, its first `MAX_TEXT_BYTES` are enough."""
+    """Format a payload. If you pass its full `size`, `body` needs to hold only the first `MAX_TEXT_BYTES`."""
     size = size or len(body)
     part = body[:MAX_TEXT_BYTES]
     text = decode(part, is_whole=len(part) == size)
@@ -87,7 +89,7 @@ def _is_harmless(character: str) -> bool:
 
 def decode(part: bytes, *, is_whole: bool) -> str | None:
     """Decode UTF-8, or return None for binary data. A truncated payload may end inside a character."""
-    for cut in range(1 if is_whole else 4):
+    for cut in range(1 if is_whole else 4):  # An incomplete character has up to three bytes.
         try:
             text = part[: len(part) - cut].decode()
         except UnicodeDecodeError:

@@ -1,6 +1,8 @@
 """Provide code snippets that verify an endpoint's signatures.
 
 `python -m scripts.generate_docs` extracts the files in `receivers` from the documentation, where tests run them.
+
+A "profile" is one of the built-in signature formats, such as Stripe's. An endpoint with `hmac` has a custom format.
 """
 
 from __future__ import annotations
@@ -93,10 +95,11 @@ def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> 
     key, endpoint_id = endpoint.public_key, endpoint.signed_endpoint_id
     if key is None or endpoint_id is None:
         return snippets(endpoint.signature, secret)
-    return [
-        Snippet(_LANGUAGES[each], _read(f"ed25519.{each}.txt").replace("whpk_…", key).replace("ep_…", endpoint_id))
-        for each in ("py", "js")
-    ]
+    samples = []
+    for language in ("py", "js"):
+        template = _read(f"ed25519.{language}.txt")
+        samples.append(Snippet(_LANGUAGES[language], template.replace("whpk_…", key).replace("ep_…", endpoint_id)))
+    return samples
 
 
 def snippets(profile: str, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:

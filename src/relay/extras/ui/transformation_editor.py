@@ -2,6 +2,9 @@
 
 A rejected form comes back with the user's text. If the endpoint changed after the form was opened, the first save is
 rejected and a second one overwrites the script.
+
+The hidden field `seen` holds the endpoint's revision from when the form was opened. The button `show` selects the event
+to try the script on, and `template` replaces the script with a ready-made one.
 """
 
 from __future__ import annotations
@@ -124,12 +127,13 @@ async def submit_editor(
 
 def script_change(endpoint: EndpointShown, values: Mapping[str, str] | None) -> EndpointChange:
     """Return the change that saves the form's values, or that removes the script if there are none."""
-    # The editor cannot report that saving turned this off. The endpoint's page warns of any conflict.
+    # Send `sign_as_vendor` again, or saving a script could turn it off unnoticed. The endpoint's page shows conflicts.
     kept = {"sign_as_vendor": True} if endpoint.sign_as_vendor else {}
     return parse_body(EndpointChange, {"transformation": None if values is None else _script(values), **kept})
 
 
 async def _with_input(client: Client, editor: Editor) -> Editor:
+    """Add the payload of the selected event to the editor."""
     if not editor.values["receipt_id"]:
         return editor
     try:
@@ -143,7 +147,7 @@ async def _with_input(client: Client, editor: Editor) -> Editor:
 
 async def _list_events(client: Client, **filters: str) -> list[tuple[str, str]]:
     receipts = await list_receipts(client, parse_filter(ReceiptQuery, {"limit": _LISTED_EVENTS, **filters}))
-    return [(each.receipt_id, event_label(each.type, each.event_id)) for each in receipts.data]
+    return [(receipt.receipt_id, event_label(receipt.type, receipt.event_id)) for receipt in receipts.data]
 
 
 async def _try(client: Client, endpoint_id: UUID, values: Mapping[str, str]) -> Trial:

@@ -23,7 +23,7 @@ from relay.wording import endpoints
 
 
 class Status(NamedTuple):
-    """A badge's label and tone, and a sentence that explains them."""
+    """A badge's label and color, and a sentence that explains them. `tone` is `good`, `wait`, `warn` or `bad`."""
 
     label: str
     tone: str
@@ -240,7 +240,10 @@ def _was_stopped_by_script(attempt: AttemptShown) -> bool:
 
 
 def attempt_note(attempt: AttemptShown) -> str:
-    """Describe an attempt without an HTTP status. Only queue and script errors are quoted. Others name settings."""
+    """Describe an attempt without an HTTP status.
+
+    Only the errors of queues and scripts are quoted, because other errors may name Relay's settings.
+    """
     if _was_stopped_by_script(attempt):
         return (attempt.reason or "").removeprefix("not sent: ")
     if attempt.error_class in SERVICE_ERRORS:

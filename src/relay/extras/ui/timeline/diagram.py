@@ -1,7 +1,10 @@
 """Lay out an event's timeline: its four stages, and one swimlane per delivery.
 
-In a swimlane, time runs from left to right, to scale. Positions are percentages of its width, and the number of
-shapes is bounded. The input is the API's JSON.
+In a swimlane, time runs from left to right, to scale. Positions are percentages of its width, and the number of shapes
+is bounded. The input is the API's JSON.
+
+A `Step` is a period in a delivery's history. Its `line` is the state during the period, its `mark` is what happened at
+the end, and `then` is the state afterward. Times are in milliseconds since the request.
 """
 
 from __future__ import annotations
@@ -64,7 +67,10 @@ _OUTCOMES = {(Milestone.RECEIVED, Milestone.ACKED), (Milestone.FAILED, Milestone
 
 @dataclass(frozen=True, slots=True)
 class Station:
-    """A stage in plain words. `passage` is `passed`, `retrying`, `stopped` or `ahead`."""
+    """One of the four stages, in plain words.
+
+    `passage` says how far the event got there: `passed`, `retrying`, `stopped`, or `ahead` if it has not passed.
+    """
 
     stage: Stage
     title: str

@@ -38,8 +38,8 @@ class TimeScale:
     def x(self, milliseconds: float) -> float:
         """Return the position of a time, clamped to the axis."""
         at = min(max(milliseconds, 0.0), self.last)
-        part = at / self.last if self.is_linear else log1p(at / _LOG_UNIT_MS) / log1p(self.last / _LOG_UNIT_MS)
-        return round(LEFT + (RIGHT - LEFT) * part, 2)
+        fraction = at / self.last if self.is_linear else log1p(at / _LOG_UNIT_MS) / log1p(self.last / _LOG_UNIT_MS)
+        return round(LEFT + (RIGHT - LEFT) * fraction, 2)
 
     def ticks(self) -> tuple[Tick, ...]:
         """Return tick marks at round time values, as many as fit on the axis."""
@@ -54,6 +54,7 @@ class TimeScale:
         if not self.is_linear:
             yield from TICKS
             return
+        # Round the distance between ticks up to 1, 2 or 5 times a power of ten.
         rough = self.last / _TARGET_TICKS
         power = 10.0 ** floor(log10(rough))
         step = next(power * times for times in (1, 2, 5, 10) if power * times >= rough)
@@ -64,6 +65,9 @@ class TimeScale:
 
 
 def fit_scale(begin: float, last: float) -> TimeScale:
-    """Choose a linear or logarithmic axis. `begin` (routing) and `last` (latest change) are in ms since the request."""
+    """Choose a linear or logarithmic axis.
+
+    `begin` is when the event was routed, and `last` is its latest change. Both are in milliseconds since the request.
+    """
     last = max(last, _MIN_SPAN_MS)
     return TimeScale(last, last <= MAX_LINEAR_RATIO * max(begin, _MIN_SPAN_MS))
