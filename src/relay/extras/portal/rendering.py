@@ -70,5 +70,5 @@ def theme_css(color: str | None) -> str:
 def _luminance(color: str) -> float:
     """Return a color's relative luminance, as WCAG defines it."""
     channels = (byte / 255 for byte in bytes.fromhex(color[1:]))
-    red, green, blue = (each / 12.92 if each <= 0.04045 else ((each + 0.055) / 1.055) ** 2.4 for each in channels)
+    red, green, blue = (value / 12.92 if value <= 0.04045 else ((value + 0.055) / 1.055) ** 2.4 for value in channels)
     return 0.2126 * red + 0.7152 * green + 0.0722 * blue

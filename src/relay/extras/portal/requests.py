@@ -65,7 +65,10 @@ class Visit:
         return parse_id(prefix, self.request.path_params["id"])
 
     def page_links(self, next_cursor: str | None) -> dict[str, str | None]:
-        """Return the URLs of this list's first and next pages, and of the rest of a short page."""
+        """Return the URLs of this list's first and next pages.
+
+        A search can stop before its page is full. The browser then loads `rest` to fill that page.
+        """
         path, params = self.request.url.path, self.request.query_params
         filters = {name: value for name, value in params.items() if value}
         for name in ("cursor", "resume", "notice"):

@@ -1,4 +1,4 @@
-"""Describe notices and rejected requests to a reader who has never heard of Relay.
+"""Word confirmations and rejected requests for a reader who has never heard of Relay.
 
 The services write for operators: their messages name settings, dead letters and the journal. The portal therefore
 chooses its own text by error code. `relay.extras.ui.wording` describes states and delivery errors.
@@ -74,7 +74,7 @@ _FIELD_PROBLEMS = {
 def warning_texts(warnings: Iterable[str]) -> list[str]:
     """Reword the warning about `ordering`, which the portal's form does not offer."""
     unordered = "Related events can reach this destination out of order. If order matters, contact support."
-    return [unordered if each == UNORDERED else each for each in warnings]
+    return [unordered if warning == UNORDERED else warning for warning in warnings]
 
 
 def problem_message(problem: Problem) -> str:

@@ -13,6 +13,6 @@ async def recent_channels(ctx: Context) -> list[str] | None:
     """Return the channels of the tenant's newest events, or None if it has no event that could show them."""
     samples = ctx.deps.store(StoredEvents).samples
     events = await samples.describe([ctx.tenant], list(await samples.of_tenant(ctx.tenant, MAX_EVENTS)))
-    if all(each.is_erased for each in events):
+    if all(event.is_erased for event in events):
         return None
-    return sorted({channel for each in events for channel in each.channels})
+    return sorted({channel for event in events for channel in event.channels})

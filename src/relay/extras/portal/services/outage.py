@@ -10,8 +10,11 @@ from relay.services.endpoints.models import EndpointShown
 
 @query(portal=True)
 async def is_outage(ctx: Context, endpoints: Iterable[EndpointShown]) -> bool:
-    """Return whether an outage of the organization explains an endpoint's failure. Its counts stay private."""
-    errors = {each.last_error for each in endpoints if each.last_error}
+    """Return whether one of the endpoints fails in the same way as many of the organization's other customers.
+
+    The cause is then probably on Relay's side. The result reveals no counts of other customers.
+    """
+    errors = {endpoint.last_error for endpoint in endpoints if endpoint.last_error}
     if not errors:
         return False
     customers = (await ctx.deps.signals_cache.get(ctx.caller.organization or ctx.tenant)).customers

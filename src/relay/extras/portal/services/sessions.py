@@ -110,7 +110,8 @@ async def portal_client(deps: ServiceDeps, organization: str, token: str) -> Cli
 
 
 async def _find_customer(ctx: Context, reference: str) -> TenantRow:
-    # An organization may also name the customer in `Relay-Tenant`.
+    # `home` is set if an operator or an organization is acting in another tenant, such as with `Relay-Tenant`.
+    # Any other caller must be allowed to manage tenants.
     if ctx.caller.home is None:
         require_manager(ctx)
     tenant = await find_tenant(ctx, reference)

@@ -30,7 +30,10 @@ _TYPES = ("object", "array", "string", "integer", "number", "boolean", "null")
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """A row. `parent` is the path up to the name, such as `lines[].`. `repeats` is the path of an identical object."""
+    """A row of the table. `parent` is the path up to the name, such as `lines[].`.
+
+    If the field has the same definition as an object that encloses it, `repeats` is that object's path.
+    """
 
     parent: str
     name: str
@@ -70,11 +73,14 @@ class _Part(NamedTuple):
 def field_table(schema: bytes) -> FieldTable:
     root = json.loads(schema, parse_int=_Number, parse_float=_Number)
     reader = _Reader(root)
-    fields = list(islice(reader.fields(reader.expand([_Part(root)]), "", {}, 0), MAX_FIELDS + 1))
+    all_fields = reader.fields(reader.expand([_Part(root)]), path="", enclosing={}, depth=0)
+    fields = list(islice(all_fields, MAX_FIELDS + 1))  # One extra field shows that there are too many.
     return FieldTable(fields[:MAX_FIELDS], reader.is_whole and len(fields) <= MAX_FIELDS)
 
 
 class _Reader:
+    """A walk through one schema. `is_whole` becomes false once a limit or a bad reference leaves something out."""
+
     def __init__(self, root: object) -> None:
         self._root = root
         self.is_whole = True
@@ -82,7 +88,10 @@ class _Reader:
     def fields(
         self, parts: Sequence[_Part], path: str, enclosing: Mapping[frozenset[int], str], depth: int
     ) -> Iterator[Field]:
-        """Yield the fields of a value and of its items. `enclosing` has the paths of the objects around it."""
+        """Yield the fields of the value that `parts` describe, and of its array items.
+
+        `enclosing` maps the `_identity` of each object around the value to its path, in order to detect recursion.
+        """
         properties, items = _properties(parts), self._items(parts)
         if depth == MAX_DEPTH:
             if properties or items:
@@ -135,6 +144,7 @@ class _Reader:
         return self.expand([part._replace(schema=part.schema.get("items")) for part in parts])
 
     def _resolve(self, reference: str) -> object:
+        """Follow a JSON Pointer such as `#/$defs/address`. Return None if it leads nowhere in this document."""
         start, *steps = unquote(reference[:_MAX_REFERENCE]).split("/")
         target: Any = self._root if start == "#" else None
         try:

@@ -30,12 +30,12 @@ async def current_event_types(visit: Visit) -> list[EventTypeShown]:
             break
     else:
         visit.picker_notes["types"] = f"Only the catalog's first {_MAX_OFFERED:,} types are listed."
-    return [each for each in types if not each.archived]
+    return [event_type for event_type in types if not event_type.archived]
 
 
 async def summarize(types: Sequence[EventTypeShown]) -> dict[str, str]:
     """Return the start of each type's description as plain text, by the type's name."""
-    return await asyncio.to_thread(lambda: {each.type: markdown.summary(each.description) for each in types})
+    return await asyncio.to_thread(lambda: {entry.type: markdown.summary(entry.description) for entry in types})
 
 
 async def show_list(visit: Visit) -> Response:

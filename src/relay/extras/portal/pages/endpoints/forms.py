@@ -54,7 +54,7 @@ async def show_new(visit: Visit) -> Response:
 
 async def add(visit: Visit) -> Response:
     before = await _new_values(visit)
-    if not visit.form.get("channels"):  # The form may be older than the default.
+    if not visit.form.get("channels"):  # The default channels may have been set after the form was opened.
         before = _as_shown(visit, before)
     try:
         created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, before)))
@@ -137,7 +137,10 @@ async def _new_values(visit: Visit) -> dict[str, str]:
 
 
 def _as_shown(visit: Visit, values: dict[str, str]) -> dict[str, str]:
-    """Use the channels that the form opened with, so that saving it does not undo a pin made in the meantime."""
+    """Replace the channels in `values` with those that the form opened with.
+
+    An untouched field then counts as unedited, so saving does not undo a change that someone else made meanwhile.
+    """
     return values | {"channels": visit.form.get("shown_channels", values["channels"])}
 
 

@@ -49,15 +49,17 @@ async def show_list(visit: Visit) -> Response:
     return visit.render(
         "endpoints/list.html",
         endpoints=endpoints.data,
-        health={each.id: each for each in health.data},
-        is_outage=await is_outage(visit.client, [each for each in endpoints.data if each.health == "failing"]),
+        health={status.id: status for status in health.data},
+        is_outage=await is_outage(
+            visit.client, [endpoint for endpoint in endpoints.data if endpoint.health == "failing"]
+        ),
         links=visit.page_links(endpoints.next_cursor),
     )
 
 
 async def show(visit: Visit, *, reveal: bool = False) -> Response:
     endpoint = await current_endpoint(visit)
-    # The script removes the notice from the address, so a reload hides a new secret again.
+    # Show a secret that was just created. The browser removes `notice` from the URL, so a reload hides it again.
     reveal = reveal or visit.query("notice") in ("added", "rotated")
     secret = (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret if reveal else None
     recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
@@ -73,8 +75,8 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         manual=await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT)),
         was_resumed=visit.query("notice") == "resumed",
         recoveries=await recent_recoveries(visit.client),
-        running=[each for each in replays.data if each.status == "running"],
-        examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
+        running=[replay for replay in replays.data if replay.status == "running"],
+        examples=[(entry.type, entry.type) for entry in await current_event_types(visit) if entry.example is not None],
         other_version=OTHER_VERSION,
         filter_text=filter_text(endpoint),
         channels=await _known_channels(visit) if visit.query("notice") in _AFTER_NEW_CHANNELS else None,
@@ -89,7 +91,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
 
 
 async def _known_channels(visit: Visit) -> list[str] | None:
-    """Include the default channels, which a quiet customer's events may not have yet."""
+    """Return the channels of recent events and the default ones, or None if the customer has no events."""
     if (recent := await recent_channels(visit.client)) is None:
         return None
     return sorted({*recent, *(await service.get_endpoint_defaults(visit.client)).get("channels", ())})
@@ -107,7 +109,7 @@ async def rotate_secret(visit: Visit) -> Response:
     """Rotate once per form. A second rotation would invalidate the secret that the receiver still uses."""
     endpoint_id = visit.path_id(ids.ENDPOINT)
     revision = (await service.get_endpoint(visit.client, endpoint_id)).revision
-    # A form that an earlier release rendered has no `seen`.
+    # `seen` is the endpoint's revision when the form was opened. A form from an earlier release lacks it.
     if visit.form.get("seen", str(revision)) != str(revision):
         return await confirm("rotate-secret", visit, {"": _STALE_FORM})
     given = parse_body(SecretGiven, {"overlap_seconds": 0} if visit.form.get("switch_now") else {})

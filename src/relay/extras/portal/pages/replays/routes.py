@@ -20,11 +20,14 @@ from relay.web.problems import ProblemError
 
 _DEFAULT_PERIOD = timedelta(days=7)
 _FAILURES = (LISTED, ReplayMode.FAILED)
+"""The modes that select failed events: `LISTED` without the discarded ones, and `FAILED` with them."""
 
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
-    since = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
-    since = visit.query("since") or ("" if visit.query("mode") in _FAILURES else since.replace("+00:00", ":00Z"))
+    period_start = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
+    # Failed events need no start time.
+    default_since = "" if visit.query("mode") in _FAILURES else period_start.replace("+00:00", ":00Z")
+    since = visit.query("since") or default_since
     values = {name: visit.query(name) or "" for name in ("mode", "until", "types")} | {"since": since, **visit.form}
     return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
