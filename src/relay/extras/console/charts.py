@@ -16,6 +16,7 @@ from relay.web import timestamps
 RANGE = "range"
 """The query parameter that selects the period."""
 
+# For each value of that parameter: the period, its label, and the interval that one point covers.
 _RANGES = {
     "1h": (Period.HOUR, "1 hour", "minute"),
     "24h": (Period.DAY, "24 hours", "hour"),
@@ -53,26 +54,26 @@ async def load_charts(visit: PageVisit, endpoint_id: UUID | None = None) -> Char
         raise bad_filter(RANGE, f"Use one of {', '.join(_RANGES)}.")
     period, name, interval = _RANGES[selected]
     counts = await read_attempt_counts(visit.client, period, endpoint_id)
-    urls = {each: f"{visit.request.url.path}?{RANGE}={each}#charts" for each in _RANGES}
+    urls = {key: f"{visit.request.url.path}?{RANGE}={key}#charts" for key in _RANGES}
     return Charts(
         url=urls[selected],
-        links=[(urls[each], label) for each, (_, label, _) in _RANGES.items()],
+        links=[(urls[key], label) for key, (_, label, _) in _RANGES.items()],
         period=name.removeprefix("1 "),
         interval=interval,
-        points=[_point(at, each) for at, each in counts.items()],
+        points=[_point(at, in_interval) for at, in_interval in counts.items()],
         total=_total(counts),
     )
 
 
 def _total(counts: Mapping[datetime, AttemptCounts]) -> Point:
     total = AttemptCounts()
-    for each in counts.values():
-        total.add(each)
+    for in_interval in counts.values():
+        total.add(in_interval)
     return _point(min(counts), total)
 
 
 def _point(at: datetime, counts: AttemptCounts) -> Point:
-    p50, p95 = (counts.percentile(each) for each in (0.5, 0.95))
+    p50, p95 = (counts.percentile(quantile) for quantile in (0.5, 0.95))
     return Point(timestamps.write(at), counts.attempts - counts.failed, counts.failed, _ms(p50), _ms(p95))
 
 

@@ -71,6 +71,8 @@ Poll = Callable[[], Awaitable[Any]]
 
 @dataclass(eq=False)
 class _Listener:
+    """One browser's queue of updates. `is_dropped` tells its stream to end."""
+
     queue: asyncio.Queue[Any]
     is_dropped: bool = False
 
@@ -107,8 +109,8 @@ class _Feed:
         except Exception:
             logger.exception("console_feed_met_bug")
         finally:
-            for each in self.listeners:
-                each.is_dropped = True
+            for listener in self.listeners:
+                listener.is_dropped = True
 
     async def _poll_once(self) -> object:
         """Return a snapshot, `END` if the resource is gone, or None during a database outage.
@@ -132,11 +134,11 @@ class _Feed:
         return snapshot
 
     def _broadcast(self, snapshot: object) -> None:
-        for each in self.listeners:
-            if each.queue.full():
-                each.is_dropped = True
+        for listener in self.listeners:
+            if listener.queue.full():
+                listener.is_dropped = True
             else:
-                each.queue.put_nowait(snapshot)
+                listener.queue.put_nowait(snapshot)
 
 
 class Feeds:

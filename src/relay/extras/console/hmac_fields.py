@@ -1,4 +1,4 @@
-"""Convert between the `hmac` of a source or endpoint and its form fields."""
+"""Convert between the custom signature format (`hmac`) of a source or endpoint and its form fields."""
 
 from __future__ import annotations
 

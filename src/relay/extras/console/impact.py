@@ -1,7 +1,8 @@
-"""Show how a form's change would affect recent events. `templates/impact.html` renders the result.
+"""Preview a form's "impact": how its change would have affected recent events.
 
-`static/impact.js` requests a preview while the user edits. If the user saves before it appears, the next page shows a
-harmful impact instead. A preview that fails or takes too long becomes a note, and never prevents the change.
+`static/impact.js` requests a preview while the user edits, and `templates/impact.html` renders it. If the user saves
+before the preview appears, the next page shows the impact if it is harmful. A preview that fails or takes too long
+becomes a note, and never prevents the change.
 """
 
 from __future__ import annotations
@@ -56,7 +57,7 @@ async def load_impact(visit: PageVisit, preview: Preview, *, seconds: float = MA
         async with asyncio.timeout(seconds):
             if (impact := await preview(visit)) is None:
                 return None
-            others = {each.tenant for each in impact.examples} - {visit.caller.tenant}
+            others = {example.tenant for example in impact.examples} - {visit.caller.tenant}
             labels = await label_tenants(visit.organization_client, others) if others else {}
     except ProblemError as rejection:
         return ImpactView(problem=_describe(rejection.problem))

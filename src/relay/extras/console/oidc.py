@@ -56,6 +56,7 @@ DISCOVERY_CACHE_SECONDS = 300.0
 CLOCK_SKEW_SECONDS = 60
 
 _ALGORITHMS = ("RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512")
+# These two match printable ASCII, with and without spaces.
 _SUBJECT = re.compile(r"[ -~]{1,255}")
 _ACCESS_TOKEN = re.compile(r"[!-~]+")
 _OAUTH_ERROR = re.compile(r"[a-z_]{1,40}")
@@ -161,8 +162,8 @@ class IdentityProvider:
         self._runtime = runtime
         self._slots = asyncio.Semaphore(MAX_CONCURRENT_LOGINS)
         self._discovery: _Discovery | None = None
-        self._discover_at = 0.0
-        self._uses_basic: bool | None = None
+        self._discover_at = 0.0  # When the cached discovery document expires.
+        self._uses_basic: bool | None = None  # Whether to send the secret by HTTP Basic. None follows discovery.
 
     def admits(self, session: UserSession) -> bool:
         """Return whether a session's issuer and role are still configured."""
@@ -197,7 +198,7 @@ class IdentityProvider:
                 try:
                     claims = add_user_info(roles, claims, await _user_info(client, url, tokens, claims))
                 except ProviderUnavailable as failure:
-                    # A later role must not apply, because it may grant more than the one that cannot be checked.
+                    # The first matching role wins. Do not fall through to a later one, which may grant more access.
                     raise ProviderUnavailable(f"{explain_claim(missing, claims)} UserInfo failed: {failure}") from None
         role = find_role(roles, claims)
         if role is None:

@@ -2,6 +2,9 @@
 
 A handler runs only for a signed-in user, and a form submission also needs a valid CSRF token. Every error is rendered
 as a page.
+
+A page acts in the tenant that the URL's `tenant` parameter names, or else in the user's own. A "visitor" is the
+browser's session, and a "caller" is the user's identity and permissions in one tenant.
 """
 
 from __future__ import annotations
@@ -223,6 +226,7 @@ class PageVisit:
         if not given:
             return
         request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(given))
+        # The table keeps the first random value stored for a token. Getting another one back means a duplicate.
         claim = self.deps.runtime.entropy(_CLAIM_BYTES)
         if (await self.deps.requests.claim([(request, claim)], seconds=SESSION_SECONDS))[request] != claim:
             raise DuplicateSubmission
@@ -353,9 +357,10 @@ async def _open_visit(request: Request, visitor: Visitor, caller: Caller, reques
 
 
 async def _handle_in_owner(handler: Handler, visit: PageVisit) -> Response:
-    """Run a handler. If the id in the path is a customer's, redirect to that customer's page or submit the form there.
+    """Run a handler. If it fails because the id in the path belongs to a customer, continue in that customer.
 
-    A link also works while the organization is selected, because that is how an operator browses one.
+    A read is redirected to the customer's page, even if the URL selects the organization, as it does for an operator. A
+    form is submitted again in the customer, unless the URL selects a tenant.
     """
     request = visit.request
     is_read = request.method in _READS

@@ -41,7 +41,10 @@ class CsrfFailure(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Visitor:
-    """A browser and its cookie token. `caller` acts in the key's own tenant, and is None if the user must sign in."""
+    """A browser and its cookie token. `is_new` means that the cookie has yet to be set.
+
+    `caller` acts in the key's own tenant, and is None if the user must sign in.
+    """
 
     token: str
     is_new: bool
@@ -84,6 +87,7 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
 
 
 async def _authenticate(deps: ConsoleDeps, owner: bytes | UserSession | None) -> Caller:
+    """Authenticate a session's owner: an API key's SHA-256, a single sign-on user, or None without a session."""
     authenticator = deps.services.authenticator
     if isinstance(owner, UserSession):
         user = User(owner.subject, owner.name, owner.role.tenant, owner.role.scope)
@@ -151,6 +155,7 @@ def is_https(request: Request) -> bool:
 
 def check_csrf(request: Request, visitor: Visitor, submitted: str, tenant: str | None = None) -> None:
     """Raise `CsrfFailure` unless the form has this browser's token, for `tenant` if given, and is same-origin."""
+    # Without a tenant, compare only the first half of the token.
     part = slice(_TOKEN_PART_LENGTH if tenant is None else None)
     is_valid = hmac.compare_digest(submitted[part].encode(), visitor.form_token(tenant or "")[part].encode())
     if not (is_valid and is_same_origin(dict(request.headers.raw))):

@@ -46,7 +46,7 @@ async def show_customers(visit: PageVisit, errors: dict[str, str] | None = None)
         listing=listing,
         form=visit.form,
         errors=errors or {},
-        rows={each.tenant: each for each in (*failing.data, *customers.data)}.values(),
+        rows={customer.tenant: customer for customer in (*failing.data, *customers.data)}.values(),
         more_failing=failing.next_cursor and customers.next_cursor,
         links=listing.links(customers.next_cursor),
     )
@@ -75,7 +75,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
         "customers/endpoints.html",
         title="Endpoints of all customers",
         rows=result.data,
-        labels=await label_tenants(visit.own_client, {each.tenant for each in result.data}),
+        labels=await label_tenants(visit.own_client, {endpoint.tenant for endpoint in result.data}),
         links=listing.links(result.next_cursor),
         url=listing.url(),
     )

@@ -105,7 +105,7 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
     selection = listing.filter
     counted = await _count(visit, kind, selection)
     groups, has_more_groups = await _matching_groups(visit, listing.fields)
-    # A second count is needed to find how many dead letters a re-drive skips.
+    # A re-drive skips some dead letters, but a discard covers all. Count both to find how many are skipped.
     is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
     can_count_skipped = kind is _REDRIVE and not counted.more and not is_expensive
     all_matching = await _count(visit, _DISCARD, selection) if can_count_skipped else counted

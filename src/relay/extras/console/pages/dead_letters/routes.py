@@ -34,6 +34,7 @@ MAX_GROUPS = 50
 
 _REASON_CHOICES = (("", "Any"), *((reason.value, wording.error_label(reason)) for reason in DeadReason))
 _FAILED_ATTEMPTS = (DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE)
+# `by=endpoint` in the URL shows the groups, and `groups` holds the cursor of a later page of them.
 _BY = "by"
 _GROUPS = "groups"
 _MAX_CURSOR_CHARACTERS = 300
@@ -66,7 +67,7 @@ class DeadLetterRow:
 
 
 def _reason_filter(reason: DeadReason) -> str:
-    """Omit a later release's reason, which the filter would reject."""
+    """Return the filter value for a reason. It is empty for a newer release's reason, which the filter rejects."""
     return reason if reason.is_known else ""
 
 
@@ -129,7 +130,8 @@ def _row(letter: DeadLetterShown, label: str) -> DeadLetterRow:
 async def show_dead_letters(visit: PageVisit) -> Response:
     """Show the tenant's dead letters, or their counts by endpoint and reason.
 
-    An organization starts with those of all customers. A filter selects its own, as it does for a bulk action.
+    Without a filter, an organization also sees the dead letters of all its customers. With a filter, it sees only its
+    own, which are the ones that a bulk action would affect.
     """
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     is_own = not visit.spans_customers or listing.given or listing.cursors
@@ -168,6 +170,7 @@ async def show_all_customers(visit: PageVisit) -> Response:
 
 
 async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **scope: str) -> Response:
+    """Show a page of dead letters. `scope` is `tenant="*"` to include all customers, and is otherwise empty."""
     result, errors = DeadLetterPage(data=[], next_cursor=None), {}
     try:
         result = await list_dead_letters(client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, **scope))

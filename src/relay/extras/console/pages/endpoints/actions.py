@@ -1,6 +1,6 @@
 """Pause, disable, resume, test or remove an endpoint, or rotate its secret.
 
-Every action but the probe has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has
+Every action but `try_now` has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has
 no effect, because a second rotation would invalidate the secret that the receiver still uses.
 """
 
@@ -89,7 +89,10 @@ def has_token(endpoint: EndpointShown) -> bool:
 
 
 async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
-    """Return to the endpoint's page, unless the change has an impact or warnings that the page would not show."""
+    """Return to the endpoint's page after a change, unless there is something that the page would not show.
+
+    That is a one-time warning, or `harm`: the change's harmful effect on recent events.
+    """
     back = current_endpoint_url(visit)
     if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):
         return saved_page(visit, "Endpoint updated", back, harm, changed.warnings)
@@ -212,7 +215,10 @@ def show_secret(
     until: str | None = None,
     harm: ImpactView | None = None,
 ) -> Response:
-    """Render the page that shows a new signing secret."""
+    """Render the page that shows a new signing secret.
+
+    `until` is when the previous secret expires. `harm` is a saved change's harmful effect on recent events.
+    """
     return visit.page(
         "endpoints/secret.html",
         title=title,

@@ -2,6 +2,8 @@
 
 A page that embeds them passes `destination_view` to the macros in `endpoints/destination.html`, and submits its form to
 `create_from_form`.
+
+A "destination" or "transport" is a kind of endpoint, such as HTTP, Slack or a queue. Its "driver" describes it.
 """
 
 from __future__ import annotations
@@ -55,7 +57,7 @@ async def destination_view(visit: PageVisit, page: str, transport: str = "", **p
     chat = CHAT_TRANSPORTS.get(driver.name)
     return DestinationView(
         driver=driver,
-        choices=[(f"{page}?{urlencode({**kept, TRANSPORT: each.name})}", each) for each in drivers],
+        choices=[(f"{page}?{urlencode({**kept, TRANSPORT: option.name})}", option) for option in drivers],
         credentials=list(credential_fields.sections([driver.name], is_operator=Scope.OPERATOR in visit.caller.scopes)),
         trust_policy=(await get_aws_identity(visit.client)).trust_policy if driver.credentials else None,
         webhook_example=chat.webhook_example if chat else "",

@@ -67,9 +67,11 @@ _URL_CREDENTIALS = re.compile(
 """Matches credentials in a URL: a user and password, or a token next to a chat ID. Such URLs are rejected."""
 
 _NAME_END = re.compile(r"[\s=]")
+# A decimal number of bounded length, such as `5`, `-0.25` or `1e-05`.
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)
 
 
+# These two shorten an option's API description to a hint: its first sentence, without backticks or "(`value`)".
 _API_VALUE = re.compile(r" \(`\w+`\)|`")
 _LATER_SENTENCES = re.compile(r"(?<=\.) .+")
 
@@ -163,6 +165,7 @@ def _redact_url(url: str) -> str:
 
 
 def _without_credentials(form: Form) -> Iterator[str]:
+    """Yield the submitted header lines, without values that may be secret."""
     for line in _lines(form, "headers"):
         name, colon, value = (part.strip() for part in line.partition(":"))
         if not colon:
@@ -247,7 +250,7 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
 
 
 def _link(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
-    """Return the edited fields of the link to a source. A form without the menu changes neither."""
+    """Return `source` and `sign_as_vendor` if either was edited. A form without the source menu changes neither."""
     values = {"source": form.text("source") or None, "sign_as_vendor": form.has("sign_as_vendor")}
     is_edited = form.has("source") and any(form.text(name) != before.get(name, "") for name in values)
     return values if is_edited else {}

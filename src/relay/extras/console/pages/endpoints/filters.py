@@ -33,6 +33,7 @@ async def submit(visit: PageVisit) -> Response:
     if not errors:
         try:
             if visit.form.has("save"):
+                # If the user saved before the preview appeared, the next page shows any harm to recent events.
                 harm = await unseen_harm(visit, preview_subscription)
                 changed = await change_endpoint(
                     visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})

@@ -1,7 +1,7 @@
 """The forms that create and edit an endpoint.
 
 A secret appears only in the response that created it. Submitting a form twice has no further effect. An edit is
-rejected if the endpoint changed after the form was opened.
+rejected if the endpoint changed after the form was opened. The hidden field `seen` holds its ETag from that time.
 """
 
 from __future__ import annotations
@@ -66,6 +66,7 @@ REFRESH = "refresh"
 """A form with this field is only shown again, with the types and defaults of the source that it selects."""
 
 LIMITS = "limits"
+"""The query parameter with which a link asks the form to suggest limits that would drain the backlog."""
 
 _STALE_FORM = "Nothing was saved because the endpoint changed while you were editing. These are its current values."
 
@@ -96,7 +97,7 @@ async def create(visit: PageVisit) -> Response:
         return await _form(visit, submitted_values(visit.form, visit.client.deps), with_summary(errors))
     if not DRIVERS[created.transport].signs or has_vendors_secret(created):
         stored = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, created.id))
-        if set(created.warnings) - set(stored.value.warnings):  # Its page shows only the lasting ones.
+        if set(created.warnings) - set(stored.value.warnings):  # The endpoint's page would not show these.
             return saved_page(visit, "Endpoint created", endpoint_url(created.id), None, created.warnings)
         return visit.redirect_with_notice(endpoint_url(created.id), "endpoint_made")
     return show_secret(visit, created, "Endpoint created", created.secret)
@@ -136,6 +137,7 @@ async def change(visit: PageVisit) -> Response:
     if not errors:
         try:
             changes = parse_body(EndpointChange, body)
+            # If the user saved before the preview appeared, the next page shows any harm to recent events.
             harm = await unseen_harm(visit, preview_subscription)
             changed = await change_endpoint(
                 visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision})
@@ -154,7 +156,10 @@ async def change(visit: PageVisit) -> Response:
 
 
 async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
-    """Rotate the secret that has replaced the vendor's, because a change does not return it."""
+    """Show a new secret after a change has replaced the endpoint's copy of the vendor's secret.
+
+    A change never returns a secret, so this rotates it once more.
+    """
     given = parse_body(SecretGiven, {"overlap_seconds": 0})
     rotated = (await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given)).value
     changed.warnings.remove(NEEDS_NEW_SECRET)
@@ -162,7 +167,7 @@ async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: Impac
 
 
 async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:
-    """Spell out the defaults of a handler's empty fields, because it keeps the numbers that a change omits."""
+    """Fill a handler's empty retry fields with their defaults. Otherwise, it would keep their old values."""
     driver, source = DRIVERS[endpoint.transport], await find_source(visit, visit.form.text("source"))
     if not settings.is_handler(driver, source):
         return retry

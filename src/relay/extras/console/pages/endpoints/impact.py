@@ -1,4 +1,7 @@
-"""Preview the change in an endpoint's form, its filter's form or its script editor."""
+"""Preview how an unsaved change to an endpoint would have affected recent events.
+
+The change comes from the endpoint's form, its filter's form or its script editor.
+"""
 
 from __future__ import annotations
 
@@ -25,14 +28,16 @@ _OTHER_FIELDS = "The preview does not try this form's other settings, such as th
 
 
 async def preview_subscription(visit: PageVisit) -> Impact | None:
+    """Preview the edited `SUBSCRIPTION_FIELDS`, or return None if there are none."""
     edited, errors = change_body(visit.form, as_json((await current_endpoint(visit)).value))
     if "filter" in errors:
         raise invalid_field("filter", errors["filter"])
-    names = SUBSCRIPTION_FIELDS if visit.form.has("event_types") else ("filter",)
+    is_endpoint_form = visit.form.has("event_types")  # Otherwise, it is the filter's form.
+    names = SUBSCRIPTION_FIELDS if is_endpoint_form else ("filter",)
     if not (body := {name: edited[name] for name in names if name in edited}):
         return None
     previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), parse_body(EndpointChange, body))
-    if visit.form.has("event_types"):
+    if is_endpoint_form:
         previewed.impact.assumptions.append(_OTHER_FIELDS)
     return previewed.impact
 

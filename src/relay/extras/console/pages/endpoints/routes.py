@@ -50,8 +50,8 @@ async def show_endpoints(visit: PageVisit) -> Response:
         page = await _list(visit, listing, ALL_TENANTS if spans_customers else visit.caller.tenant)
     except ProblemError as rejection:
         page, errors = EndpointPage(data=[], next_cursor=None), filter_errors(rejection, FILTERS)
-    summaries = await summarize_endpoints(visit.client, [each.id for each in page.data])
-    failing_first = sorted(page.data, key=lambda each: wording.endpoint_status(each).tone != "bad")
+    summaries = await summarize_endpoints(visit.client, [endpoint.id for endpoint in page.data])
+    failing_first = sorted(page.data, key=lambda endpoint: wording.endpoint_status(endpoint).tone != "bad")
     return visit.page(
         "endpoints/list.html",
         status=400 if errors else 200,
@@ -61,7 +61,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
         spans_customers=spans_customers,
         errors=errors,
         # An endpoint that was just deleted has no summary.
-        rows=[(each, summaries[each.id]) for each in failing_first if each.id in summaries],
+        rows=[(endpoint, summaries[endpoint.id]) for endpoint in failing_first if endpoint.id in summaries],
         links=listing.links(page.next_cursor),
         limits=LIMITS,
         short_address=view.short_address,
@@ -70,6 +70,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
 
 
 async def _list(visit: PageVisit, listing: ListRequest, tenant: str) -> EndpointPage:
+    # "Failing" is not one of the API's states. It selects the active endpoints whose deliveries fail.
     is_failing = listing.fields["state"] == FAILING
     fields = {name: listing.fields[name] for name in FILTERS} | ({"state": "active"} if is_failing else {})
     params = replace(listing, fields=fields).params(EndpointListQuery, limit=PAGE_SIZE, tenant=tenant)
@@ -127,7 +128,7 @@ async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[E
     page = await list_deliveries(visit.client, visit.path_id(ids.ENDPOINT), params)
     starts = await get_payload_starts(visit.client, {*map(view.receipt_key, page.data)}, PREVIEW_BYTES)
     lines = previews(starts)
-    rows = [view.delivery_row(each, lines.get(view.receipt_key(each))) for each in page.data]
+    rows = [view.delivery_row(delivery, lines.get(view.receipt_key(delivery))) for delivery in page.data]
     return rows, listing.scan_links(page.next_cursor, len(rows), RECENT_EVENTS)
 
 

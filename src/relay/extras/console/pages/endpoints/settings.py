@@ -44,7 +44,10 @@ _UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never", "dela
 
 
 class Setting(NamedTuple):
-    """A setting as the endpoint's page shows it. `section` is a key of `SECTIONS`."""
+    """A setting as the endpoint's page shows it. `section` is a key of `SECTIONS`.
+
+    `is_handler_rule` marks a setting for which a vendor's handler has its own default.
+    """
 
     section: str
     label: str
@@ -54,7 +57,11 @@ class Setting(NamedTuple):
 
 
 class Defaults(NamedTuple):
-    """The options that a new endpoint would get, and the values that apply where `retry` or the timeout is null."""
+    """The defaults of an endpoint's settings.
+
+    `values` has the options that a new endpoint would get. `retry` is the policy, and `timeout` describes the timeout,
+    that apply if the endpoint's own is null.
+    """
 
     values: Mapping[str, Any]
     retry: Mapping[str, Any]
@@ -64,7 +71,7 @@ class Defaults(NamedTuple):
         return self.timeout if option.name == "timeout_seconds" and value is None else option_text(option, value)
 
     def whole_retry(self, rule: Mapping[str, Any] | None) -> Mapping[str, Any]:
-        """Return a retry rule with the numbers that it leaves to the default."""
+        """Return a retry policy with its missing numbers filled in from the default."""
         if not rule:
             return dict(self.retry)
         if "preset" in rule or "preset" in self.retry:  # A preset cannot be mixed with numbers.
@@ -87,7 +94,10 @@ def option_text(option: Option, value: object) -> str:
     if value is None:
         return _UNSET.get(option.name, "Server default" if option.default_setting else "Not set")
     text = input_text(option.name, value)
-    return _CHOICES.get(option.name, {}).get(text, text[0].upper() + text[1:]) if option.choices else text
+    if not option.choices:
+        return text
+    labels = _CHOICES.get(option.name, {})
+    return labels.get(text, text[0].upper() + text[1:])
 
 
 def retry_text(rule: Mapping[str, Any] | None) -> str:

@@ -22,6 +22,7 @@ async def show(visit: PageVisit) -> Response:
 
 async def submit(visit: PageVisit) -> Response:
     form = visit.form.filled(*FIELDS, *BUTTONS)
+    # If the user saved before the preview appeared, the next page shows any harm to recent events.
     harm = await unseen_harm(visit, preview_script) if "save" in form else None
     result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), form, TEMPLATES)
     if isinstance(result, Editor):

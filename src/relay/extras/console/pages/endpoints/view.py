@@ -76,6 +76,7 @@ def blocked_reason(endpoint: EndpointShown) -> str:
         return "This endpoint is paused. Its deliveries are on hold until it is resumed."
     if endpoint.state == "disabled":
         return f"This endpoint is disabled ({endpoint.state_reason}). {DISABLED_EFFECTS[endpoint.when_disabled]}"
+    # `closed_by` names the limit that currently blocks the endpoint, if any.
     if endpoint.closed_by == "breaker":
         return "Deliveries keep failing, so Relay is waiting before it tries again."
     limit = endpoint.closed_by
@@ -86,7 +87,7 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
     """Choose the next step toward a working endpoint. Dead letters come last, because they would fail again."""
     if endpoint.state != "active":
         return "resume"
-    # If every delivery has a later retry time of its own, ending the wait would send nothing.
+    # `opens_at` is when the blocking limit ends. If every delivery is due after that, ending it early sends nothing.
     is_held_up = health.next_attempt_at is not None and health.next_attempt_at == health.opens_at
     if is_held_up and health.closed_by in ("breaker", "retry_after"):
         return "recover" if health.closed_by == "breaker" else "resume"
@@ -96,14 +97,15 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
 def failure_rows(groups: Sequence[FailuresShown]) -> list[FailureRow]:
     """Merge the groups that have the same error code."""
     rows: dict[str, FailureRow] = {}
-    for group in sorted(groups, key=lambda each: each.last_at):
+    for group in sorted(groups, key=lambda failures: failures.last_at):
         code = group.error_class or (f"http_{group.status_code}" if group.status_code else _script_or_consumer(group))
         row = FailureRow(code, group.count, group.last_at, receipt_url(group.receipt_id))
         rows[code] = replace(row, count=row.count + rows[code].count) if code in rows else row
-    return sorted(rows.values(), key=lambda each: -each.count)
+    return sorted(rows.values(), key=lambda failure_row: -failure_row.count)
 
 
 def _script_or_consumer(group: FailuresShown) -> str:
+    """Return the code of failures without an error class or status: a script failed, or a pull consumer nacked."""
     return "transformation_failed" if (group.reason or "").startswith("not sent") else "rejected"
 
 

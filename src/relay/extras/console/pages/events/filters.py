@@ -30,7 +30,10 @@ _PERIODS = {"Last hour": timedelta(hours=1), "Last 24 hours": timedelta(days=1),
 
 @dataclass(frozen=True, slots=True)
 class FilterMenu:
-    """A filter. `value` describes its current value, and `choices` are links as (URL, label)."""
+    """A filter. `value` describes its current value, and `choices` are links as (URL, label).
+
+    `suggestions` complete the text that the user types.
+    """
 
     name: str
     label: str

@@ -36,7 +36,7 @@ class EventQuery(ReceiptQuery):
 
 @dataclass(frozen=True, slots=True)
 class Results:
-    """The part of the page that live updates replace."""
+    """The part of the page that live updates replace. `searched_to` is how far back a text search has read."""
 
     rows: Sequence[EventRow]
     has_customers: bool
@@ -76,6 +76,7 @@ async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
 async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> EventQuery:
     """Convert the form to the API's filter, whose `search` is the form's `q`."""
     fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
+    # Rows need their deliveries only to show the status at the selected endpoint.
     deliveries = MAX_DELIVERIES if fields["consumer"] else 0
     params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
     params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant

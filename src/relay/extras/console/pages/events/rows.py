@@ -113,6 +113,11 @@ def _row_status(receipt: ReceiptShown, status: EventStatus, limits: Collection[s
 
 
 def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
+    """Choose an event's badge from the counts of its deliveries and the limits that block them.
+
+    `status.expected` counts all deliveries, and `status.acked` includes the canceled ones. `had_cancellation` is false
+    if only scripts canceled them. `status.reason` is set if the event matched no endpoint.
+    """
     if status.is_canceled:
         state = DeliveryState.REPLACED if status.replaced == status.expected else DeliveryState.CANCELED
         return _badge(state, "" if status.had_cancellation else "By a script")

@@ -34,10 +34,11 @@ _SCOPE = SignalsQuery(include_customers=True)
 
 
 async def _latest_names_no_customer(visit: PageVisit) -> bool:
+    """Return whether an organization's latest event that matched no endpoint was sent without a customer."""
     if not visit.caller.is_organization:
         return False
     latest = await list_dead_letters(visit.client, DeadLetterQuery.model_validate({"reason": "no_route", "limit": 1}))
-    return any(each.no_customer for each in latest.data)
+    return any(letter.no_customer for letter in latest.data)
 
 
 async def _load(visit: PageVisit) -> Overview:
@@ -55,7 +56,7 @@ async def _load(visit: PageVisit) -> Overview:
 
 
 async def show_overview(visit: PageVisit) -> Response:
-    """Show the overview, or the first run to an admin whose tenant has had no event. A `range` skips the first run."""
+    """Show the overview. An admin whose tenant has had no event gets the setup guide, unless the URL has `range`."""
     now, charts = await _load(visit), await load_charts(visit)
     is_idle = not (charts.total.succeeded or charts.total.failed or now.needs_action)
     if is_idle and visit.may_change and not visit.query(RANGE) and await is_first_run(visit):

@@ -1,4 +1,9 @@
-"""Build the cards of the three health signals. Every gauge has a text alternative and a fixed scale."""
+"""Build the overview's cards for the three health signals.
+
+The signals are the commit latency, the age of the oldest open receipt, and the "inflow" of new dead letters. Each has a
+`verdict`, a usual range (`normal`) and two thresholds (`marks`). The critical level is called `page`. Every gauge has a
+text alternative, and a fixed scale from 0 to its `end`.
+"""
 
 from __future__ import annotations
 
@@ -101,7 +106,7 @@ def inflow_card(signals: SignalsShown) -> SignalCard:
     if not inflow.data:
         bar = _bar(0.0, None, as_json(inflow.marks), format_dead_letters, LETTERS_END, "0")
         return SignalCard("0", "", STATES["normal"], bar)
-    row = max(inflow.data, key=lambda each: (_SEVERITY.index(each.verdict), each.letters))
+    row = max(inflow.data, key=lambda candidate: (_SEVERITY.index(candidate.verdict), candidate.letters))
     marks = inflow_thresholds(as_json(row), as_json(inflow.marks))
     card = _card(float(row.letters), row, marks, format_dead_letters, LETTERS_END)
     return replace(card, url=dead_letters_url(row.consumer)) if row.letters else card

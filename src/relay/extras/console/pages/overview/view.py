@@ -1,7 +1,10 @@
 """Build the overview: what needs action, the backlog and the health signals.
 
-The open problems decide what is wrong with the traffic. Values are rounded to their displayed precision, so two
-snapshots that look the same compare equal.
+`signals` is the tenant's health report, and its open `problems` decide what is wrong with the traffic. `troubled` lists
+the endpoints that have a problem, or are failing or blocked. The `verdict` of an organization's customers is `page`
+(critical) if many of them fail at once.
+
+Values are rounded to their displayed precision, so two overviews that look the same compare equal.
 """
 
 from __future__ import annotations
@@ -126,7 +129,11 @@ class Statistic(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """The content of the overview page. `rows` belong below the alert of the kind `failing`."""
+    """The content of the overview page. `rows` belong below the alert of the kind `failing`.
+
+    `holds` counts the blocked endpoints by reason. `limited` has the backlogs that an endpoint's own limits cause.
+    `commit`, `oldest` and `inflow` are the health signals. `customer_letters` counts the customers' new dead letters.
+    """
 
     is_organization: bool
     alerts: Sequence[Alert]
@@ -207,6 +214,7 @@ def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary
     rows.sort(
         key=lambda row: (row.customer is not None, row.status.tone != "bad", -row.pending - row.dead, row.endpoint)
     )
+    # Keep only the most severe row of each customer.
     first: dict[Link, Row] = {}
     for row in rows:
         first.setdefault(row.customer or row.endpoint, row)
@@ -216,6 +224,7 @@ def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary
 def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> Status | None:
     """Return the status of an endpoint's row, or None if it needs none."""
     problems = [problem for problem in signals.problems if problem.subject_id == _id(endpoint)]
+    # The table shows the "grouped" kinds: disabled, failing and dead letters. Other problems get their own alert.
     kinds = [problem.kind for problem in problems if is_grouped(problem.kind, blocks_events=problem.blocks_events)]
     if not problems and (endpoint.tenant != tenant or signals.problems_incomplete):
         kinds = _unlisted_kinds(endpoint, signals)
@@ -227,7 +236,7 @@ def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> St
 
 
 def _unlisted_kinds(endpoint: EndpointSummary, signals: SignalsShown) -> list[str]:
-    """Classify an endpoint that the list does not cover, because it is a customer's or the list is cut short."""
+    """Classify an endpoint that `signals.problems` omits, because it is a customer's or that list is cut short."""
     if endpoint.state == DISABLED:
         return [Kind.ENDPOINT_DISABLED]
     if endpoint.failing_since is None or endpoint.state == PAUSED:

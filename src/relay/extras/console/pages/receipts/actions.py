@@ -2,6 +2,9 @@
 
 Each action has a confirmation page that lists the affected deliveries, although resending a failed event needs none. A
 discard skips dead letters created after that page was rendered. Submitting a form twice has no further effect.
+
+Here, `redrive` retries deliveries that have not succeeded, and `resend` repeats finished ones. The user sees both as
+"Resend". `consumer` is the name of the selected endpoint, or None for all of them.
 """
 
 from __future__ import annotations
@@ -173,6 +176,7 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> A
             reason = "endpoint removed or payload erased" if delivery.status == "delivered" else "not delivered yet"
             unaffected.append(DeliveryEffect(delivery, reason))
         elif consumer is None and is_withdrawn(as_json(delivery)):
+            # A user canceled it or a newer event replaced it, so it is sent only if it is selected.
             reason = f"{_completion(delivery)}; select it on the event's page to send it"
             unaffected.append(DeliveryEffect(delivery, reason))
         elif len(affected) == MAX_LISTED:
@@ -229,6 +233,7 @@ async def confirm_discard(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     receipt, consumer = await _load_selection(visit)
     dry_run = parse_filter(DeadLettersWanted, {**_dead_letter_filter(receipt.receipt_id, consumer), "dry_run": True})
+    # The dry run supplies the cutoff time, from the service's clock.
     counted = (await discard_dead_letters(visit.client, dry_run)).result
     # Read the receipt again, so that the page lists every dead letter created before the cutoff.
     until, plan = counted.as_of, discard_plan(await _receipt(visit), consumer)

@@ -27,7 +27,11 @@ _TIMINGS = {
 
 @dataclass(frozen=True, slots=True)
 class Exchange:
-    """An attempt. `choices` are the attempts around it, newest first, and `detail` is an error's own message."""
+    """An attempt's request and response, formatted for display.
+
+    `choices` are the attempts around it, newest first. `detail` is an error's own message. `body` is the start of the
+    response, and `output` is the result of the endpoint's script.
+    """
 
     attempt: AttemptShown
     choices: list[AttemptShown]

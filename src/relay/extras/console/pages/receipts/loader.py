@@ -44,14 +44,16 @@ _MAX_DIGITS = 6
 _MAX_SUGGESTIONS = 5
 _MAX_ECHOED_CHARACTERS = 64
 _IDLE_POLLS, _IDLE_SLOWDOWN = 15, 5
+"""After 15 polls without a change, only every fifth poll queries the database."""
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
     """The part of an event to show.
 
-    `show` and `start` filter and page its deliveries. `consumer` or `delivery` selects one of them, and `attempt` one
-    of its attempts. The side panel has no swimlanes, so it needs only the selected delivery's attempts.
+    `show` filters its deliveries, and `start` is the offset of their page. `consumer` (an endpoint's name) or
+    `delivery` selects one of them, and `attempt` one of its attempts. A swimlane draws one delivery's attempts over
+    time. The side panel has none, so it needs only the selected delivery's attempts.
     """
 
     consumer: str | None = None
@@ -118,6 +120,9 @@ class ReceiptSnapshot:
 
     `attempts` has the attempts of the first deliveries and of the selected one, by delivery id. `body` is the start of
     the payload. A live update has it only if the payload is small enough for a `curl` command.
+
+    `explanations` says why each unacknowledged delivery is not finished, by delivery id and most urgent first.
+    `excluded` lists the endpoints that did not get the event.
     """
 
     receipt: ReceiptDetail

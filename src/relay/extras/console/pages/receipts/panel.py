@@ -21,10 +21,12 @@ async def load_panel(visit: PageVisit, receipt_id: UUID, back: str) -> Story:
     """Load an event of the tenant or of one of its customers. Raise `ProblemError` (`not_found`) if there is none.
 
     After an action, the user returns to `back`: the list's URL, with its `tenant` parameter if it has one.
+
+    The result is the same view of the event as on its own page.
     """
     snapshot = await if_found(load_snapshot(visit.client, receipt_id, IN_PANEL))
     if snapshot is None:
-        owner = await client_in_owner(visit.client, receipt_id)
+        owner = await client_in_owner(visit.client, receipt_id)  # A client in the customer that has the event.
         if owner is None:
             raise not_found("receipt")
         visit = await visit.in_tenant(owner.caller.tenant)

@@ -1,6 +1,8 @@
 """An event's page and side panel, their live updates and the payload download.
 
 Content from senders and receivers is never served as markup or as a file that a browser would open.
+
+A "story" is the view of an event that the page and the panel share. `back` is the URL of the list beside the panel.
 """
 
 from __future__ import annotations
@@ -59,7 +61,7 @@ async def _watch(visit: PageVisit, selection: Selection, back: str | None) -> Re
     def write(watched: TimedSnapshot) -> Iterator[ServerSentEvent]:
         snapshot = watched.snapshot
         if watched.read_by < joined_at and snapshot.receipt != current:
-            return  # The shared snapshot is stale. The next poll sends a new one.
+            return  # Browsers share a poller, and this result predates the page. The next poll sends a new one.
         view = {"story": story(visit, snapshot, selection, back, is_update=True)}
         yield ServerSentEvent("story", render("receipts/story.html", view))
         if snapshot.receipt.state == "closed":

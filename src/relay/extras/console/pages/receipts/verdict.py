@@ -1,4 +1,8 @@
-"""Say what happened to an event, why, and what comes next, and choose the one action that helps most."""
+"""Say what happened to an event, why, and what comes next, and choose the one action that helps most.
+
+`snapshot.explanations` has a diagnosis of each unacknowledged delivery, by id and most urgent first. `Code` is the kind
+of diagnosis. The action `redrive` retries deliveries that have not succeeded, and `resend` repeats finished ones.
+"""
 
 from __future__ import annotations
 
@@ -168,7 +172,10 @@ def can_resend(receipt: ReceiptShown, delivery: DeliveryShown) -> bool:
 
 
 def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) -> tuple[list[Action], list[Action]]:
-    """Return the candidates for the page's one button, best first, and the other actions."""
+    """Return the candidates for the page's one button, best first, and the other actions.
+
+    `subject` is the delivery that the verdict describes, if any. `url` is the event's page.
+    """
     receipt, selected = snapshot.receipt, snapshot.listing.selected
     main = list(_remedies(snapshot, subject, url))
     others: list[Action] = []
@@ -177,6 +184,7 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     else:
         others += _skip_remedies(receipt)
     finished = [delivery for delivery in receipt.deliveries if can_resend(receipt, delivery)]
+    # A delivery is "withdrawn" if a user canceled it or a newer event replaced it.
     resendable = [delivery for delivery in finished if not is_withdrawn(as_json(delivery))]
     if resendable and not main and not snapshot.explanations:
         main.append(Action("Resend", f"{url}/resend", Scope.SUPPORT))
@@ -198,6 +206,7 @@ def _count_dead(receipt: ReceiptShown) -> int:
 
 
 def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) -> Iterator[Action]:
+    """Yield the actions that could fix the event, best first."""
     receipt = snapshot.receipt
     if subject and is_dead(as_json(subject)) and has_no_endpoint(as_json(subject)):
         yield Action("Discard", f"{url}/discard", Scope.ADMIN, subject.consumer)

@@ -45,7 +45,7 @@ _FILTER_LABELS = {"failed": "Failed", "dead": "Not retried", "missing": "Not del
 
 
 class DeliveryRow(NamedTuple):
-    """A row of the timeline. `error` is None if the top of the page already states it."""
+    """A delivery and the drawing of its attempts. `error` is None if the top of the page already states it."""
 
     delivery: DeliveryShown
     label: str
@@ -81,9 +81,11 @@ class StepRow(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Story:
-    """Everything that is shown about an event. `back` is set in the side panel, to the URL of the list beside it.
+    """Everything that is shown about an event.
 
-    `customer` is the name of the event's customer, unless the user is that customer.
+    `back` is set in the side panel, to the URL of the list beside it. `customer` is the name of the event's customer,
+    unless the user is that customer. `once` is the forms' one-time token. `verdict` is the summary at the top, with its
+    main `button` and `more` actions. `stations` are the four stages, and `exchange` is the selected attempt.
     """
 
     snapshot: ReceiptSnapshot

@@ -47,12 +47,10 @@ class PastJob(NamedTuple):
 
 
 async def _history(visit: PageVisit) -> list[PastJob]:
-    rows = [
-        PastJob(
-            each.created_at, f"{PATH}/{each.id}", "Count only" if each.dry_run else "Recover", each.status, each.count
-        )
-        for each in await recent_recoveries(visit.client)
-    ]
+    rows = []
+    for recovery in await recent_recoveries(visit.client):
+        action = "Count only" if recovery.dry_run else "Recover"
+        rows.append(PastJob(recovery.created_at, f"{PATH}/{recovery.id}", action, recovery.status, recovery.count))
     for job in await recent_bulk_jobs(visit.client, RECENT):
         action = "Discard dead letters" if job.is_discard else "Resend dead letters"
         rows.append(
@@ -62,9 +60,12 @@ async def _history(visit: PageVisit) -> list[PastJob]:
 
 
 def _period_covering(began: str | None, now: datetime) -> str:
-    """Choose a day, or the shortest period that covers a longer outage. Failures may have begun before `began`."""
+    """Return the key of the shortest of `PERIODS` that covers an outage, but at least a day.
+
+    The period has an hour to spare, because failures may have started before `began`.
+    """
     hours = (now.replace(tzinfo=None) - datetime.fromisoformat(began)) / timedelta(hours=1) if began else 0
-    return next((each for each in ("24", "168") if hours < int(each) - 1), "720")
+    return next((period for period in ("24", "168") if hours < int(period) - 1), "720")
 
 
 async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:

@@ -1,4 +1,7 @@
-"""List an endpoint's replays, start one, and watch or cancel it."""
+"""List an endpoint's replays, start one, and watch or cancel it.
+
+A replay resends a set of past events to one endpoint. A dry run only counts them.
+"""
 
 from __future__ import annotations
 

@@ -39,11 +39,11 @@ class Result:
 async def show_search(visit: PageVisit) -> Response:
     text = (visit.query("q") or "").strip()
     found = await search(visit.own_client, parse_filter(SearchQuery, {"q": text}).q) if text else Matches()
-    labels = await label_tenants(visit.own_client, {*found.tenants, *(each.tenant for each in found.resources)})
+    labels = await label_tenants(visit.own_client, {*found.tenants, *(resource.tenant for resource in found.resources)})
     results = [
         *(
-            Result("Customer", labels[each].name, each, each, tenant_url("/console/endpoints", each))
-            for each in found.tenants
+            Result("Customer", labels[tenant].name, tenant, tenant, tenant_url("/console/endpoints", tenant))
+            for tenant in found.tenants
         ),
         *map(_result, found.resources),
     ]

@@ -61,7 +61,7 @@ def action_label(action: str, subject: str = "") -> str:
     return _VERBS[verb].format(_RESOURCES.get(resource, resource.replace("_", " "))) if verb in _VERBS else action
 
 
-_ACTIONS = [("", "Any"), *((each.value, action_label(each)) for each in AuditAction)]
+_ACTIONS = [("", "Any"), *((action.value, action_label(action)) for action in AuditAction)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,11 +98,11 @@ def _has_generated_name(entry: AuditShown) -> bool:
 
 
 def _facts(entry: AuditShown) -> Iterator[str]:
-    for each in entry.changes:
-        if each.hidden:
-            yield f"{each.field}: changed (values not recorded)"
+    for change in entry.changes:
+        if change.hidden:
+            yield f"{change.field}: changed (values not recorded)"
         else:
-            yield f"{each.field}: {_format_value(each.old)} → {_format_value(each.new)}"
+            yield f"{change.field}: {_format_value(change.old)} → {_format_value(change.new)}"
     for name, value in entry.details.items():
         yield f"{name}: {_format_value(value)}"
 
@@ -122,9 +122,9 @@ async def show_audit(visit: PageVisit) -> Response:
         errors = filter_errors(rejection, FIELDS)
     else:
         # A name that a user chose is shown as it was at the time.
-        unnamed = (each.subject for each in result.data if _has_generated_name(each))
+        unnamed = (entry.subject for entry in result.data if _has_generated_name(entry))
         endpoints = await name_endpoints(visit.client, unnamed)
-        entries = [audit_row(each, endpoints) for each in result.data]
+        entries = [audit_row(entry, endpoints) for entry in result.data]
         links = listing.scan_links(result.next_cursor, len(entries), PAGE_SIZE)
     return visit.page(
         "settings/audit.html",

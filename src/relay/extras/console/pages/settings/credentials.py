@@ -1,6 +1,7 @@
-"""The page of API keys, and the actions of an application's source.
+"""List, create and revoke API keys, and manage the sources that are your own applications, not vendors.
 
-A secret appears only in the response that created it. Every destructive action asks for confirmation.
+A secret appears only in the response that created it. Every destructive action asks for confirmation. A source's form
+sends the version of its secret in `seen`, so that a concurrent change is detected.
 """
 
 from __future__ import annotations
@@ -44,6 +45,7 @@ _OPERATOR_SCOPE = (Scope.OPERATOR, "Administer every tenant, and create and remo
 async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(KEYS, visit.request.query_params, ())
     result = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    # `home` is set if the user's key belongs to another tenant, and so is not in this list.
     callers_key = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
     scopes = (*_SCOPES, _OPERATOR_SCOPE) if visit.is_operator else _SCOPES
     return visit.page(

@@ -35,7 +35,7 @@ async def show_catalog(visit: PageVisit, errors: dict[str, str] | None = None) -
         "settings/event_types.html",
         status=422 if errors else 200,
         title="Event types",
-        types=[(each, _format_example(each.example)) for each in result.data],
+        types=[(entry, _format_example(entry.example)) for entry in result.data],
         links=listing.links(result.next_cursor),
         form=visit.form,
         errors=errors or {},

@@ -138,12 +138,14 @@ def _form_values(tenant: TenantShown) -> dict[str, str]:
 
 
 def field_text(name: str, value: object) -> str:
+    """Format a tenant's field for its input. A value that is neither text nor a duration is shown as JSON."""
     if value is None or _is_text(name) or is_duration(name):
         return input_text(name, value)
     return json.dumps(value, ensure_ascii=False)
 
 
 def parse_field(name: str, text: str) -> object:
+    """Convert an input's text to the value of a tenant's field. Raise `ProblemError` if it is malformed."""
     if name == "notification_emails":
         return text.replace(",", " ").split()
     if _is_text(name):
@@ -196,6 +198,7 @@ async def create_tenant(visit: PageVisit) -> Response:
 
 
 async def change_tenant(visit: PageVisit) -> Response:
+    """Turn strict schemas on or off, from the list of tenants."""
     change = parse_body(TenantChange, {"strict_schemas": visit.form.text("strict") == "yes"})
     await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
     return visit.redirect_with_notice(_list_url(visit), "tenant_changed")

@@ -31,8 +31,8 @@ def save_login(request: Request, response: Response, state: str, secret: str, de
     if len(value) > _MAX_VALUE_LENGTH:
         value = secret
     length = len(value)
-    # Browsers send the oldest cookie first.
-    for count, name in enumerate(filter(_NAME.fullmatch, reversed(request.cookies)), start=2):
+    newest_first = filter(_NAME.fullmatch, reversed(request.cookies))  # Browsers send the oldest cookie first.
+    for count, name in enumerate(newest_first, start=2):  # The new cookie is number 1.
         length += len(request.cookies[name])
         if count > MAX_LOGINS or length > _MAX_TOTAL_LENGTH:
             _delete(response, name)

@@ -1,4 +1,7 @@
-"""Derive the progress of a first run from the tenant's endpoint, source and events. Nothing else is stored."""
+"""Work out how far a new tenant has come in the setup guide, or "first run".
+
+The guide creates at most one endpoint and one vendor source. Its progress is derived from those, and is not stored.
+"""
 
 from __future__ import annotations
 
@@ -20,8 +23,9 @@ from relay.services.sources.sources import list_sources
 from relay.web.public_url import base_url
 
 _TWO = {"limit": 2}
+"""A page that is large enough to tell one item from several."""
 _SOME = {"limit": 10}
-"""Enough to see past the endpoints for notices."""
+"""A larger page for endpoints, because those that get only notices do not count."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,17 +41,19 @@ async def load_progress(visit: PageVisit) -> Progress | None:
     if visit.caller.customer or (visit.caller.is_organization and await _sees_others(visit.organization_client)):
         return None
     page = await list_endpoints(visit.client, parse_body(EndpointListQuery, _SOME))
-    endpoints = [each for each in page.data if not wants_only_notices(each.event_types)]
+    endpoints = [endpoint for endpoint in page.data if not wants_only_notices(endpoint.event_types)]
     sources = (await list_sources(visit.client, parse_body(PageQuery, _TWO), base_url(visit.request.scope))).data
     if (
         page.next_cursor
         or len(endpoints) > 1
         or len(sources) > 1
-        or any(each.provider not in PROVIDERS for each in sources)
+        or any(source.provider not in PROVIDERS for source in sources)
     ):
         return None
     endpoint, source = next(iter(endpoints), None), next(iter(sources), None)
-    return None if endpoint and source and endpoint.source != source.name else Progress(endpoint, source)
+    if endpoint and source and endpoint.source != source.name:
+        return None
+    return Progress(endpoint, source)
 
 
 async def is_first_run(visit: PageVisit) -> bool:
@@ -63,4 +69,5 @@ async def is_first_run(visit: PageVisit) -> bool:
 
 
 async def _sees_others(client: Client) -> bool:
+    """Return whether the client can list any tenant besides its own."""
     return len((await list_tenants(client, parse_body(TenantQuery, _TWO))).data) > 1

@@ -66,7 +66,7 @@ async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -
     provider = _chosen_provider(visit)
     if visit.visitor.is_anonymous:
         return await show_vendors(visit, errors)
-    name = unused_name(provider.name, {each.name for each in await all_sources(visit)})
+    name = unused_name(provider.name, {source.name for source in await all_sources(visit)})
     values = submitted_values(visit.form) if errors else saved_values({"provider": provider.name, "name": name})
     return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FORM_FIELDS)
 
@@ -124,7 +124,7 @@ async def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bo
         timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
         return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
     now = visit.deps.runtime.now()
-    # Otherwise the application may have processed the past events already.
+    # `past` also sends the source's earlier events. It is off by default if they may have been processed already.
     past = is_first and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
     name = await suggest_name(visit.client, source.name)
     return {"url": "", "name": name, "opened_at": now.isoformat(), "past": past}
@@ -132,7 +132,9 @@ async def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bo
 
 async def submit(visit: PageVisit) -> Response:
     source, _ = await current_vendor(visit)
-    return await (_set_secret if visit.form.text("step") == "secret" else _add_handler)(visit, source)
+    if visit.form.text("step") == "secret":
+        return await _set_secret(visit, source)
+    return await _add_handler(visit, source)
 
 
 async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
@@ -149,6 +151,7 @@ async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
 
 async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
     form, source_id, base = visit.form, visit.path_id(ids.SOURCE), base_url(visit.request.scope)
+    # The handler gets all of the source's events, or only those since the form was opened.
     since = source.created_at if form.has("past") else form.text("opened_at")
     if errors := endpoint_fields.url_error(form):
         return await show_steps(visit, source, errors, is_adding=True)
@@ -180,7 +183,7 @@ def _setup_url(source: SourceShown) -> str:
 async def _continue_setup(visit: PageVisit, saved: SourceShown) -> Response:
     """Return to the steps, unless the change has warnings that the source's page would not show."""
     source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, saved.id), base_url(visit.request.scope))
-    if warnings := [each for each in saved.warnings if each not in source.warnings]:
+    if warnings := [warning for warning in saved.warnings if warning not in source.warnings]:
         return visit.page("saved.html", title="Source saved", warnings=warnings, back=_setup_url(source))
     return RedirectResponse(_setup_url(saved), 303)
 

@@ -31,7 +31,10 @@ _ONE = {"limit": 1}
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The live part of the last step. `unverified` counts kept requests that the current secret does not verify."""
+    """The live part of the last step.
+
+    Relay keeps rejected requests for a retry. `unverified` counts them until the source has accepted an event.
+    """
 
     endpoint_id: str
     event_type: str | None
@@ -53,7 +56,7 @@ async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | 
         if source.last_event is None:
             source_id = ids.parse(ids.SOURCE, source.id)
             unverified = (await list_rejections(visit.client, source_id, parse_body(PageQuery, _ONE))).total
-    # The source's own record of its last event lags by a few seconds.
+    # Hide a rejection that a newer event has superseded. The source's record of its last event lags by a few seconds.
     if rejection and delivery and not unverified and rejection.at <= delivery_row(delivery, None).received_at:
         rejection = None
     return Result(

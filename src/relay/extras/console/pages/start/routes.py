@@ -1,7 +1,7 @@
-"""The first run: the choice of a goal, the first key, and the steps to send webhooks.
+"""The setup guide for a new tenant: choose to send or receive webhooks, create the first key, and start sending.
 
-A step runs only while it is due. A repeated or outdated form changes nothing, and the page says so. A secret appears
-only in the response that created it.
+A step runs only if it is still needed. A repeated or outdated form changes nothing, and the page says so. A secret
+appears only in the response that created it.
 """
 
 from __future__ import annotations

@@ -14,12 +14,12 @@ from relay.extras.ui.wording import duration
 from relay.services.parsing import invalid_field
 
 FORM_FIELDS = (*FIELDS, EXPECT_EVERY)
-OPTION_FIELDS = (*(each.name for each in FORM_FIELDS), "forward_headers", *(f"hmac_{name}" for name in HMAC_NAMES))
+OPTION_FIELDS = (*(field.name for field in FORM_FIELDS), "forward_headers", *(f"hmac_{name}" for name in HMAC_NAMES))
 
 
 def submitted_options(form: Form, provider: Provider) -> dict[str, object]:
     """Return the options for a request body. None selects the provider's default."""
-    options = {each.name: each.parse(form.text(each.name)) for each in FIELDS}
+    options = {field.name: field.parse(form.text(field.name)) for field in FIELDS}
     options[EXPECT_EVERY.name] = _read_expect_every(form.text(EXPECT_EVERY.name))
     headers = form.text("forward_headers").replace(",", " ").split()
     options["forward_headers"] = None if tuple(headers) == provider.forward_headers else headers
@@ -50,10 +50,11 @@ def submitted_values(form: Form) -> dict[str, str]:
 
 
 def saved_values(source: Document) -> dict[str, str]:
+    """Return the form values for a source's JSON."""
     values = dict.fromkeys(OPTION_FIELDS, "") | {"name": source.get("name", "")}
-    for each in FIELDS:
-        if (value := source.get(each.name)) is not None:
-            values[each.name] = str(value).lower() if each.kind is bool else str(value)
+    for field in FIELDS:
+        if (value := source.get(field.name)) is not None:
+            values[field.name] = str(value).lower() if field.kind is bool else str(value)
     if seconds := source.get(EXPECT_EVERY.name):
         values[EXPECT_EVERY.name] = input_text(EXPECT_EVERY.name, seconds)
     headers = source.get("forward_headers")

@@ -1,4 +1,7 @@
-"""The picture of sources and the endpoints that they feed. `vendors/flow.html` draws it."""
+"""The picture of sources and the endpoints that they feed. `vendors/flow.html` draws it.
+
+A source's "flow" is the list of its endpoints. A "tone" is the color of a status. `_TONES` lists them, worst first.
+"""
 
 from __future__ import annotations
 
@@ -65,6 +68,7 @@ class FlowView:
     def tone(self) -> str:
         if self.status is Status.REJECTING:
             return "bad"
+        # `is_unreceived` means that no endpoint can get the source's events.
         return "warn" if self.flow.is_unreceived or self.status in (Status.INCOMPLETE, Status.SILENT) else "good"
 
 

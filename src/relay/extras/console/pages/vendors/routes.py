@@ -1,4 +1,7 @@
-"""Show sources and the endpoints that they feed, and change a vendor source's secret and options."""
+"""Show sources and the endpoints that they feed, and change a vendor source's secret and options.
+
+"Rejections" are the vendor's requests that Relay rejected and keeps for a retry.
+"""
 
 from __future__ import annotations
 
@@ -105,10 +108,11 @@ async def _recent_events(visit: PageVisit, source: SourceShown) -> list[EventRow
 
 
 async def set_secret(visit: PageVisit) -> Response:
+    """Replace a vendor source's secret. The old one stays valid for a while, unless `revoke` is selected."""
     source, _ = await current_vendor(visit)
     await visit.reject_duplicate()
     source_id, body, base = visit.path_id(ids.SOURCE), visit.form.filled("secret"), base_url(visit.request.scope)
-    seen = visit.form.text("seen")
+    seen = visit.form.text("seen")  # The secret's version when the form was opened.
     try:
         if body and visit.form.has("revoke"):
             change = parse_body(SourceChange, body)
@@ -140,11 +144,9 @@ async def change_options(visit: PageVisit) -> Response:
 
 
 async def retry_rejections(visit: PageVisit) -> Response:
-    source_id, cursor, base = (
-        visit.path_id(ids.SOURCE),
-        visit.form.text("cursor") or None,
-        base_url(visit.request.scope),
-    )
+    source_id = visit.path_id(ids.SOURCE)
+    cursor = visit.form.text("cursor") or None
+    base = base_url(visit.request.scope)
     return await show_source(visit, retried=await rejections.retry_rejections(visit.client, source_id, cursor, base))
 
 

@@ -1,4 +1,7 @@
-"""Send a test event through a vendor source, after naming the handlers that will take it as real."""
+"""Send a test event through a vendor source.
+
+Its handlers cannot tell the test from a real event, so the form lists them first.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +58,8 @@ async def send(visit: PageVisit) -> Response:
 
 
 def _fingerprint(handlers: list[EndpointShown]) -> str:
-    return hash_secret(" ".join(f"{each.id} {each.url}" for each in handlers)).hex()
+    """Hash the handlers that the form lists, so that a change before its submission is detected."""
+    return hash_secret(" ".join(f"{handler.id} {handler.url}" for handler in handlers)).hex()
 
 
 routes = [
