@@ -4,6 +4,7 @@ import jsonschema_rs
 import pytest
 
 from relay.extras.svix.api.resources import ROUTES
+from relay.extras.svix.api.resources.attempts import Status
 from tests.extras.svix.api.test_isolation import hook_url, owner
 
 __all__ = ["hook_url", "owner"]
@@ -28,6 +29,12 @@ def test_free_form_objects_list_no_fields(document):
     assert schemas["MessageIn"]["properties"]["payload"]["additionalProperties"] is True
     for name, schema in schemas.items():
         assert not (schema.get("additionalProperties") and "properties" in schema), name
+
+
+def test_every_delivery_status_is_described(document):
+    fields = document["components"]["schemas"]["AttemptedMessageOut"]["properties"]
+    assert fields["status"]["enum"] == [status.value for status in Status]
+    assert fields["statusText"]["enum"] == [status.name.lower() for status in Status]
 
 
 def test_requests_and_responses_match_their_schemas(document, owner):

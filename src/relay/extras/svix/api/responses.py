@@ -25,8 +25,8 @@ class _Dated(_Out):
 
 
 class _WithStatus(_Out):
-    status: Literal[0, 1, 2, 3]
-    status_text: Literal["success", "pending", "fail", "sending"]
+    status: Literal[0, 1, 2, 3, 4]
+    status_text: Literal["success", "pending", "fail", "sending", "canceled"]
 
 
 class _List(_Out):
