@@ -2,7 +2,7 @@
 
 A transport needs a connector if an attempt is more than one fixed HTTP request, as with Kafka or SQS. It then has a
 module or package named `connector`, which is its only part that may do I/O. The transport's driver imports that module
-only when it first connects, so unused client libraries are never loaded.
+inside the `connect` function that it passes to `prepare_messages`, so unused client libraries are never loaded.
 """
 
 from __future__ import annotations

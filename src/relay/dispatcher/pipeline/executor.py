@@ -253,7 +253,7 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
 def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
     """Return whether an endpoint that is tied to one source may get this event.
 
-    An event from an earlier source of the same name does not qualify.
+    It may not if an application of the same name sent it, or if it is older than the vendor source's `replaced_at`.
     """
     if claimed.source != endpoint.source:
         return may_receive(endpoint.source, claimed.source)

@@ -21,7 +21,10 @@ MIN_INTERVAL_SECONDS = 0.010
 SLOW_SECONDS = 0.030
 NARROW_SECONDS, MAX_NARROW_SECONDS = 2.0, 60.0
 NARROW_TO_WIDE_RATIO = 40.0
-"""Scans stay narrow for this multiple of the time that a wide scan spent on its slow pages."""
+"""Scans stay narrow for this multiple of the time that a wide scan spent on its slow pages.
+
+The result is kept between `NARROW_SECONDS` and `MAX_NARROW_SECONDS`.
+"""
 
 
 @dataclass(slots=True)

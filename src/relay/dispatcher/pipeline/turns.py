@@ -23,7 +23,10 @@ CLAIM_BYTES = 16 << 20
 """The total size of the large payloads in one claim. Other tenants wait while they are read and signed."""
 
 TURN_DELIVERIES = 100
-"""With several tenants, a line gets at most this many deliveries per claim, or a third of the batch if that is more."""
+"""With several tenants, a line gets at most this many deliveries per claim, or a third of the batch if that is more.
+
+Other tenants wait while the claim's deliveries are read and signed.
+"""
 
 
 @dataclass(slots=True)

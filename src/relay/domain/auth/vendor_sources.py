@@ -77,7 +77,7 @@ class Rejected(RequestCount):
 
 @dataclass(frozen=True, slots=True)
 class SignedRejected(RequestCount):
-    """The `Rejected` requests whose cause is not typical of a bot that probes URLs, such as a wrong signature."""
+    """The `Rejected` requests that no bot that probes URLs would send, such as those with a wrong signature."""
 
 
 @dataclass(frozen=True, slots=True)

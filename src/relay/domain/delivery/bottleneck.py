@@ -29,7 +29,7 @@ FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.2
 """If a larger share of the recent requests failed, the receiver needs attention before any limit does."""
 
 HEADROOMS = (2.0, 1.25, 3.2)
-"""The send rates to suggest, as multiples of the arrival rate.
+"""The send rates to suggest, as multiples of the arrival rate, while a backlog grows.
 
 A new command uses the first. The previous command is kept if any of them would produce it.
 """

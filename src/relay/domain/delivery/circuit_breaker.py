@@ -69,7 +69,7 @@ def reduced_concurrency(max_in_flight: int) -> int:
 def slots_after_failure(result: SendResult, limit: int, per_second: float) -> int:
     """Return the concurrency slots, up to `limit`, to keep for an endpoint after a failed request.
 
-    They are enough for `per_second` requests that each take as long as this one did.
+    They sustain `per_second` first attempts that fail as slowly as this one did. A failure to connect keeps only one.
     """
     if result.status_code is None and result.error_class in NOT_CONNECTED:
         return 1

@@ -28,8 +28,8 @@ class RecoveryCounts:
     # The tenants in scope, and those that have been searched for endpoints to recover.
     tenants: int = 0
     searched: int = 0
-    # The endpoints that were stopped or blocked, or had missed events. Each ends as `recovered`, as `left_alone`
-    # because a user or its receiver stopped it, or as `incomplete` because its recovery failed.
+    # The endpoints that were stopped or blocked, or had missed events. Each ends as `recovered`, as `left_alone` if it
+    # is out of scope or must stay stopped, or as `incomplete` if its recovery failed or it was disabled again.
     found: int = 0
     recovered: int = 0
     left_alone: int = 0

@@ -37,7 +37,10 @@ def wants_only_notices(event_types: Sequence[str]) -> bool:
 
 
 def for_own_endpoint(defaults: Mapping[str, Any], event_types: Sequence[str]) -> Mapping[str, Any]:
-    """Return the defaults for an organization's own endpoint. One that only gets notices skips `_RECEIVER_DEFAULTS`."""
+    """Return the defaults for an organization's own endpoint. One that only gets notices skips `_RECEIVER_DEFAULTS`.
+
+    A customer's endpoint gets all the defaults, whatever its types.
+    """
     if not wants_only_notices(event_types):
         return defaults
     return {name: value for name, value in defaults.items() if name not in _RECEIVER_DEFAULTS}

@@ -29,7 +29,7 @@ class Restore:
 def plan_restore(since: datetime, now: datetime, highest_head: int) -> Restore:
     """Return the record of a restore at `now`, of data that is complete up to `since`. May raise `ClockBehind`.
 
-    `highest_head` is the highest sequence number in any partition of the restored journal.
+    `highest_head` is the highest number that any partition of the restored journal would assign next.
     """
     resumed_at = (now - _EPOCH) // timedelta(microseconds=1)
     if now < since or resumed_at <= highest_head:

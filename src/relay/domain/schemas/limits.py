@@ -4,7 +4,7 @@ A schema must not have external references, or reference cycles that would valid
 stay small when all references are expanded. The schema compiler, not this module, checks that each keyword is valid.
 
 A schema's size is its number of keywords and values after references are expanded. Its weight adds the cost of its
-patterns, and is never a reason to reject it. For most schemas, validation costs at most the weight times the data
+patterns, and decides only where validation runs. For most schemas, validation costs at most the weight times the data
 size; `SchemaCost` lists the exceptions. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 

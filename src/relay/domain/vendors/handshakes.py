@@ -1,7 +1,7 @@
 """Respond to the handshakes with which vendors test a URL. Each function returns None for any other request.
 
 A handshake usually has a challenge, which is a value that Relay must echo or sign. An attacker may choose that value,
-so no response can serve as the signature of an event.
+so a response must never be usable as the signature of an event.
 """
 
 from __future__ import annotations

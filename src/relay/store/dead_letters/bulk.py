@@ -58,7 +58,7 @@ class BulkActions:
         after: DeadLetterCursor | None = None,
         dry_run: bool = False,
     ) -> BulkResult:
-        """Re-drive a batch. Deliveries to removed endpoints and events that still match no rule are not counted."""
+        """Re-drive a batch. Skip, and do not count, deliveries to removed endpoints and events that match no rule."""
         requeuer = self.requeuer
         rules = await current_rules(requeuer)
         picked = await pick(

@@ -3,7 +3,7 @@
 Each request's changes and its idempotency key are written in one transaction. A delivery that is being sent is never
 re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
 
-A re-drive also requests a probe: a trial request that an endpoint gets even while its circuit breaker is open.
+Re-driving a receipt or delivery also requests a probe: a trial request through an open circuit breaker.
 """
 
 from __future__ import annotations

@@ -70,8 +70,8 @@ class Volume:
     def shrink_reserve_if_needed(self) -> None:
         """Shrink the reserve file just enough to keep `WORKING_BYTES` free.
 
-        A program that is filling the disk would take any more. The file keeps at least `WORKING_BYTES` for the next
-        start.
+        If it released more, a program that is filling the disk would take that too. The file keeps at least
+        `WORKING_BYTES` for the next start.
         """
         size = max(self.measure().free - WORKING_BYTES, WORKING_BYTES)
         if size < file_size(self._reserve_file):

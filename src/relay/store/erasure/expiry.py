@@ -43,6 +43,6 @@ class PayloadExpiry:
         async with self._database.connection() as connection:
             has_more = await on(connection).fetch_value("find_expired_payloads", SCANNED_BATCHES * self._batch)
             served = await on(connection).fetch_value("expire_payloads", self._last_tenant, self._batch)
-        # `served` is the tenant whose payloads were erased, or None if none were due.
+        # `served` is the last of the tenants that had a turn, or None if no payloads were ready.
         self._last_tenant = served or self._last_tenant
         return StepResult() if has_more or served is not None else None

@@ -14,7 +14,7 @@ from relay.store.db.database import Database
 class EventStatus:
     """An event's delivery counts. `last_error` is that of one failed delivery.
 
-    `expected` counts all deliveries, and `received` those that got a 2xx response but needed an explicit ack.
+    `expected` counts all deliveries, and `received` those that got a 2xx response and still await an explicit ack.
     """
 
     expected: int

@@ -46,7 +46,7 @@ class JobKind:
     """The columns of `index`."""
     unfinished: str = "j.status = 'running'"
     turn: str = "j.tenant || ''"
-    """The job's tenant, for taking turns. The concatenation keeps the planner off indexes with finished jobs."""
+    """The job's tenant. The concatenation keeps the planner off indexes of tenants that include finished jobs."""
     key: str = "id"
     due: str = "next_step_at"
     """The column that holds the time of the next step."""

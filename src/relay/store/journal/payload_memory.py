@@ -5,7 +5,7 @@ script's sandbox or in PostgreSQL. Each of these steps first reserves the payloa
 reservation is called a turn. An HTTP connection has a `Reservation` for its request's reads. Other work uses `turn`.
 
 A response that waits for a slow client holds only one copy. It gives up its turn, and counts against a second budget
-for unsent responses. Further reads wait while that budget is used up.
+for unsent responses. A read waits while its own tenant's unsent responses, or everyone's, fill that budget.
 """
 
 from __future__ import annotations

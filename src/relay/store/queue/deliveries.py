@@ -111,7 +111,7 @@ class Queue:
     async def release_unrecorded(self, lease: tuple[UUID, UUID], delay_seconds: float | None) -> bool:
         """Release the lease of an attempt whose record the database rejected. Return whether it was still valid.
 
-        The delivery is retried after the delay, or dead-lettered if that is None.
+        The attempt counts as cut short. The delivery is retried after the delay, or dead-lettered if that is None.
         """
         error = "the database rejected the record of the last attempt; the endpoint may have received the event"
         reason = DeadReason.INTERNAL_ERROR if delay_seconds is None else None

@@ -35,7 +35,10 @@ _SIGN = r"(?:[!@](?:(?<![a-z0-9].)|(?<=\\[a-z].)|(?<=\\u.....)|(?<=%...))|%21|%4
 
 
 class Authorship:
-    """Decides which parts of one output came from the script, and which may have come from the event."""
+    """Decides which parts of one output came from the script, and which may have come from the event.
+
+    The event is searched only if the script contains a mention.
+    """
 
     def __init__(self, script: Script, given: ScriptInput) -> None:
         self._source = "\n".join([script.code, *script.variables.values()]).lower()

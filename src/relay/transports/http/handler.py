@@ -135,7 +135,7 @@ class Handler:
         return signed
 
     def _is_from_source(self, claimed: ClaimedDelivery) -> bool:
-        """Return whether the event came from this vendor source, and not from an earlier source of the same name.
+        """Return whether the event came from this vendor source, and not from an application that had its name.
 
         Version 0.3.0 did not store `VENDOR_MARK` with vendors' events, so their time of arrival decides.
         """

@@ -1,7 +1,7 @@
 """Notify dispatchers that deliveries are due.
 
-Notifications are sent with PostgreSQL's NOTIFY after the append, one at a time. Under load, they are batched. A failed
-notification only delays deliveries until the next poll.
+Notifications are sent with PostgreSQL's NOTIFY after the append, one at a time. Under load, they are spaced apart,
+like the claims that they cause. A failed notification only delays deliveries until the next poll.
 
 A notification lists the endpoints that have new deliveries. An empty one makes dispatchers scan the whole queue, which
 is slower. If the endpoints do not fit in one notification, it lists those whose events go to the fewest endpoints, and

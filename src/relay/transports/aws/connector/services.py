@@ -58,7 +58,8 @@ class _Sns(AwsConnector):
 class _EventBridge(AwsConnector):
     """Sends to an event bus.
 
-    EventBridge confirms an event for a missing bus and then drops it, so this checks first that the bus exists.
+    EventBridge confirms an event for a missing bus and then drops it, so an event is sent only if the bus was seen
+    within the last `BUS_CHECK_SECONDS`.
     """
 
     def __init__(self, route: Route, network: Network) -> None:
