@@ -138,7 +138,7 @@ class _WorkerGroup:
         self._slow_worker = Worker(program, slow_limits)
         self._runaway_worker = Worker(program, slow_limits, niceness=SLOW_WORKER_NICENESS)
         self.workers = (self._quick_worker, self._trial_worker, self._slow_worker, self._runaway_worker)
-        # Each is a set of scripts. `record(is_slow=True)` adds a script, which leaves after a number of other calls.
+        # Each is a set of scripts. `record(is_slow=True)` adds a script, and a run of `is_slow=False` removes it.
         self._slow = Probation(limits.probation_requests)
         self._proven = Probation(_PROVEN_CALLS)
         self._runaway = Probation(limits.probation_requests)

@@ -71,8 +71,8 @@ class Client:
 
     `selected_tenant` is the tenant that the caller chose explicitly, for example with the `Relay-Tenant` header.
 
-    `is_planned` marks a step of `relay apply`, which plans a configuration file's changes and then makes them in one
-    transaction. Such a call skips the checks that wait for another process, because planning ran them and the
+    `is_planned` marks a step of `relay apply`, which plans a configuration file's changes and then makes them together.
+    Such a call skips the checks that wait for another process, because planning ran them and the apply's
     transaction holds locks. The apply also waits for the quorum itself.
 
     `looks_in_customers` marks an organization's API request that names no tenant. See `relay.services.owners`.

@@ -36,7 +36,7 @@ async def monitor_disk(forecast: DiskForecast, runtime: Runtime, emit: Listener)
 
 @asynccontextmanager
 async def track_backlog(forecast: DiskForecast, runtime: Runtime) -> AsyncIterator[None]:
-    """Keep counting the pending deliveries during the block, because the disk forecast needs their number."""
+    """Keep the disk forecast's count of pending deliveries current, including while re-drives use the reserve."""
     async with background_task(_track_backlog(forecast, runtime), name="counting the backlog"):
         yield
 

@@ -28,7 +28,10 @@ FROM = "from"
 """The query parameter for page cursors. It appears once per visited page, and is the only parameter that may repeat."""
 
 RESUME = "resume"
-"""The query parameter for the cursor that loads the rest of a page, if a search stopped before the page was full."""
+"""The query parameter for the cursor that loads the rest of a page, if a search stopped before the page was full.
+
+Unlike `FROM`, it does not count as another visited page.
+"""
 
 
 # A date, optionally with minutes and seconds, and without an offset: `2026-01-31` or `2026-01-31 09:30:15.5`.

@@ -1,7 +1,7 @@
 """Find the numbers that a double would round, in a script's input, code and output.
 
-A "long" number has at least 16 digits, or an exponent of at least 3. An "unsafe" integer exceeds 2**53 - 1. For speed,
-searches often use a text's "shape", in which every digit and period is `0`.
+A "long" number has at least 16 digits, or an exponent of at least 3 digits. An "unsafe" integer exceeds 2**53 - 1. For
+speed, searches often use a text's "shape", in which every digit and period is `0`.
 
 This module also rewrites scripts so that they work with BigInts. It has no JavaScript parser. To learn whether a match
 is in code or in a string, it changes the text there and checks whether the script still compiles.
@@ -119,7 +119,7 @@ def with_checked_division(code: bytes) -> bytes:
 
 
 def _rewrite(code: bytes, pattern: re.Pattern[bytes], template: bytes) -> bytes:
-    """Replace the matches that are in code. Skip those whose replacement would be a syntax error."""
+    """Replace the matches that are in code. Skip any that would become a syntax error, as before a regex literal."""
     matches = _in_code(code, _first_matches(pattern, code))
     if not matches:
         return code

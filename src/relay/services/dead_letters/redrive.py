@@ -1,9 +1,7 @@
-"""Re-drive receipts, deliveries and dead letters, discard dead letters, and cancel a delivery or send it now.
+"""Re-drive (resend) receipts, deliveries and dead letters, discard dead letters, and cancel a delivery or send it now.
 
 Each call runs in one transaction, and at most once per idempotency key. Dispatchers are woken and telemetry is emitted
 only after the commit.
-
-To re-drive is to resend.
 """
 
 from __future__ import annotations

@@ -134,7 +134,7 @@ def _with_backlog(relay: ApiClient, endpoint: EndpointShown) -> EndpointRow:
 
 
 def _has_rejections(relay: ApiClient, source: SourceShown) -> bool:
-    """Return whether the source has stored rejected requests. `last_rejection` is set even if it has none."""
+    """Return whether the source has stored rejected requests. `last_rejection` can be set even if it has none."""
     if not source.get("last_rejection"):
         return False
     # Earlier releases lack the route.

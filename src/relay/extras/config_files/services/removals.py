@@ -82,8 +82,8 @@ async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID)
 async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None:
     """Return the ID of the oldest delivery that the removed endpoint did not get, if any.
 
-    Discarded deliveries are ignored. That excludes all dead letters from before the apply, because any other one would
-    have prevented the removal.
+    Discarded dead letters are ignored. All those from before the apply are discarded, or the removal would have been
+    rejected.
     """
     read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
     oldest = NEWEST  # The highest possible ID.

@@ -93,7 +93,7 @@ async def check_takeover(ctx: Context, endpoint: Endpoint, given: Transformation
 
 
 def merge(stored: Transformation | None, given: TransformationGiven) -> Transformation:
-    """Apply a request to the stored transformation. A changed script is marked as the organization's, for now.
+    """Apply a request to the stored transformation. A changed script starts as the organization's.
 
     The caller marks it as the customer's if a customer made the request.
     """

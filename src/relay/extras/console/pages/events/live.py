@@ -2,8 +2,8 @@
 
 Each update is the whole page, so a browser that reconnects, to any process, needs no cursor.
 
-Relay cancels an event that too few database replicas confirm in time. New events are therefore shown only after the
-replicas have confirmed them.
+Relay voids (withdraws) an event that too few database replicas confirm in time. New events are therefore shown only
+after the replicas have confirmed them.
 """
 
 from __future__ import annotations
@@ -66,6 +66,6 @@ class LivePoller:
             is_quorum_lost = replication.missing is not None
             if is_quorum_lost or not await replication.confirmed(timeline):
                 return None
-        # The rows omit events that were canceled before the confirmation. None can be canceled after it.
+        # The rows omit events that were voided before the confirmation. None can be voided after it.
         rows = await event_rows(self._visit, page.data, self._listing.fields["consumer"])
         return Results.of(self._visit, self._listing, page, rows)

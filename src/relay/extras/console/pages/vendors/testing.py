@@ -1,6 +1,6 @@
 """Send a test event through a vendor source.
 
-Its handlers cannot tell the test from a real event, so the form lists them first.
+Its handlers take the test as a real event unless they check the `Relay-Test` header, so the form lists them first.
 """
 
 from __future__ import annotations
