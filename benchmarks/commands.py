@@ -11,10 +11,11 @@ from benchmarks.deployment import Deployment
 
 
 class CommandUsage(NamedTuple):
-    """The CPU time of a command and the programs that it ran, and its own highest resident memory."""
+    """The CPU time of a command and the programs that it ran, its own highest resident memory, and its output."""
 
     cpu_seconds: float
     peak_mib: float
+    output: str
 
 
 async def run_command(
@@ -31,4 +32,4 @@ async def run_command(
         command.process.returncode = os.waitstatus_to_exitcode(status)
     if command.process.returncode not in statuses or not reading.result():
         raise RuntimeError(f"relay {' '.join(arguments)} failed with status {command.process.returncode}")
-    return CommandUsage(usage.ru_utime + usage.ru_stime, peak / 2**20)
+    return CommandUsage(usage.ru_utime + usage.ru_stime, peak / 2**20, reading.result())

@@ -4,6 +4,8 @@ The events belong to 1,000 uneven customers, and include dead letters and waitin
 """
 
 import asyncio
+import json
+import re
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import date
@@ -32,6 +34,8 @@ CACHE_SECONDS = 6
 """How long the gateway may reuse a part of a page."""
 PROBE_SECONDS = 2
 PRUNING_DEADLINE_SECONDS = 3_600
+
+_UNFINISHED_CHECK = re.compile(r"No response|Cannot connect|Not checked|Not every|timed out|statement timeout")
 
 # A day that keeps no event loses its partition, and its row in `old_days`.
 _HAS_REACHED = """
@@ -111,8 +115,6 @@ async def _operations(relay: Deployment) -> Mapping[str, Callable[[], Awaitable[
     token = (await relay.call("POST", f"/v1/tenants/{activity.BUSY_CUSTOMER}/portal-sessions", {}))["token"]
     portal = partial(get_page, relay, session={"Authorization": f"Bearer {token}"})
     receipt = await _find_order(relay)
-    # The doctor exits with 1 if a check fails, as it does without a dispatcher.
-    doctor = partial(run_command, relay, "doctor", statuses=(0, 1), RELAY_URL=relay.url, RELAY_API_KEY=relay.key)
     return {
         "overview": partial(console, "/console/"),
         "Events page": partial(console, "/console/events"),
@@ -120,8 +122,16 @@ async def _operations(relay: Deployment) -> Mapping[str, Callable[[], Awaitable[
         "portal's deliveries": partial(portal, f"/portal/{ORGANIZATION}/deliveries"),
         "receipt": partial(relay.call, "GET", f"/v1/receipts/{receipt}", tenant=activity.BUSY_CUSTOMER),
         "search for an order ID": partial(_find_order, relay),
-        "doctor": doctor,
+        "doctor": partial(_run_doctor, relay),
     }
+
+
+async def _run_doctor(relay: Deployment) -> None:
+    """Require every check to finish in time. Some fail all the same, because the dispatcher is stopped."""
+    run = await run_command(relay, "doctor", "--json", statuses=(0, 1), RELAY_URL=relay.url, RELAY_API_KEY=relay.key)
+    for finding in json.loads(run.output)["checks"]:
+        if _UNFINISHED_CHECK.search(finding["text"]):
+            raise RuntimeError(f"the doctor did not finish {finding['check']}: {finding['text']}")
 
 
 async def _search(relay: Deployment, text: str, **cursor: str) -> dict:

@@ -1,4 +1,4 @@
-"""Follow searches that find nothing to their last page, in ASCII, accented, Japanese and escaped payloads.
+"""Follow searches that find nothing to their last page, in payloads of several alphabets and escapings.
 
 The version in AGAINST stores and indexes the events. Each kind of payload fills an equal part of the month.
 """
@@ -18,12 +18,17 @@ STORED, CUSTOMERS, REPEATS, MAX_REQUESTS = 100_000, 1_000, 2, 1_000
 
 _FRENCH = "Livraison prévue à côté de l'église, après le déjeuner. Merci à Zoé et à François."
 _JAPANESE = "ご注文ありがとうございます。商品は東京都の倉庫から明日の午前中に発送します。"
+_RUSSIAN = "Спасибо за заказ. Посылка будет отправлена завтра утром из Москвы."
+_HTML = "<p>Leave the parcel <b>beside the church</b>, after lunch.</p><p>Thanks to Zoe & Francis.</p>"
 NOTES = {
     "ASCII": json.dumps("Leave the parcel beside the church, after lunch. Thanks to Zoe and Francis."),
     "accented": json.dumps(_FRENCH, ensure_ascii=False),
     "Japanese": json.dumps(_JAPANESE, ensure_ascii=False),
+    "Russian": json.dumps(_RUSSIAN, ensure_ascii=False),
     "escaped accented": json.dumps(_FRENCH),
     "escaped Japanese": json.dumps(_JAPANESE),
+    # Go's JSON encoder escapes these three characters.
+    "escaped HTML": json.dumps(_HTML).replace("<", r"\u003c").replace(">", r"\u003e").replace("&", r"\u0026"),
 }
 """The JSON string that each kind of payload gains."""
 
@@ -32,6 +37,7 @@ TEXTS = {
     "email address": "kristin.fisk@example.org",
     "accented name": "Hélène Müller",
     "Japanese name": "山田太郎",
+    "Russian name": "Иван Петров",
 }
 DAYS_PER_KIND = orders.DAYS // len(NOTES)
 
