@@ -3,9 +3,12 @@
 Each payload is a byte-for-byte slice of the request. An invalid element fails only that element. Null in an optional
 field means absent, except in `tenant`, where that would send a customer's event to another tenant.
 
-Parsing has two fallbacks. An element that fails typed decoding is decoded again with raw fields. A body with lone
-surrogates (unpaired escapes in the range D800 to DFFF) is decoded from a copy in which they are replaced, and the
-payloads are then restored from the original.
+Parsing has two fallbacks:
+
+- If a field has the wrong type, the element is decoded again with raw fields, which are then checked one by one.
+- msgspec rejects lone surrogates (unpaired escapes in the range D800 to DFFF), although JSON allows them. A body that
+  has any is decoded from a copy with a substitute of the same length for each. The offsets in the copy then locate
+  each element in the original body, and its payload is taken from there.
 """
 
 from __future__ import annotations
@@ -13,7 +16,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 
@@ -122,21 +125,15 @@ class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
 _Array = msgspec.defstruct(
     "_Array", [(f"element_{index}", msgspec.Raw, _ABSENT) for index in range(MAX_EVENTS + 1)], array_like=True
 )
-_array = msgspec.json.Decoder(_Array)
-_members = msgspec.json.Decoder(_EventFields)
-_strings = msgspec.json.Decoder(list[str])
-_untyped = msgspec.json.Decoder(_RawEventFields)
+_array_decoder = msgspec.json.Decoder(_Array)
+_fields_decoder = msgspec.json.Decoder(_EventFields)
+_channels_decoder = msgspec.json.Decoder(list[str])
+_raw_fields_decoder = msgspec.json.Decoder(_RawEventFields)
 
 _SURROGATE_SUBSTITUTE = rb"\uffff"
-"""The JSON escape that replaces lone Unicode surrogates, which the decoder rejects.
+"""The JSON escape that `allow_lone_surrogates` puts in place of each lone surrogate in its copy of the body.
 
 U+FFFF is invalid in an event type or event id, so the replacement cannot make an invalid value valid.
-"""
-
-_DISGUISES = ((rb"\ud", b"\\n\xfe"), (rb"\uD", b"\\n\xff"))
-"""Reversible replacements that hide surrogate escapes from the decoder.
-
-UTF-8 never contains these last bytes, and the decoder does not check the encoding of the values that it skips.
 """
 
 
@@ -146,17 +143,17 @@ def parse_batch(body: bytes, max_payload_bytes: int, now: datetime) -> list[Batc
     Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`
     elements.
     """
-    decoded, raw = _read_array(body, _FORMAT_HINT)
-    elements = [_parse_event(element, max_payload_bytes, now) for element in raw]
-    if decoded is not body:  # Lone surrogates were replaced.
-        _restore_payloads(elements, raw, body)
-    return elements
+    parsed_text, elements = _read_array(body, _FORMAT_HINT)
+    events = [_parse_event(element, max_payload_bytes, now) for element in elements]
+    if parsed_text is not body:  # It is the copy without lone surrogates.
+        _restore_payloads(events, elements, body)
+    return events
 
 
 def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> Iterator[tuple[BatchCloudEvent | Problem, int]]:
     """Yield a CloudEvent or a problem for each element, with its size. Raises the same errors as `parse_batch`."""
-    _, raw = _read_array(body, "Each element must be a CloudEvent.")
-    for payload in _slices(raw, body):
+    _, elements = _read_array(body, "Each element must be a CloudEvent.")
+    for payload in _original_elements(elements, body):
         yield _parse_cloudevent(payload, max_payload_bytes), len(payload)
 
 
@@ -175,18 +172,18 @@ def _too_large(max_payload_bytes: int) -> Problem:
 
 
 def _read_array(body: bytes, format_hint: str) -> tuple[bytes, list[msgspec.Raw]]:
-    """Return the text that was decoded and its elements. That text is `body` itself unless it had lone surrogates."""
+    """Return the text that was parsed and its elements. That text is `body` itself unless it had lone surrogates."""
     try:
-        decoded, raw = decode_json(_split, body)
+        parsed_text, elements = decode_json(_split, body)
     except msgspec.ValidationError:
         raise reject(ErrorCode.MALFORMED, f"A batch must be a JSON array. {format_hint}") from None
-    if len(raw) > MAX_EVENTS:
+    if len(elements) > MAX_EVENTS:
         raise reject(
             ErrorCode.PAYLOAD_TOO_LARGE,
             f"A batch can have at most {MAX_EVENTS} events. Split it into smaller batches.",
             limit_events=MAX_EVENTS,
         )
-    return decoded, raw
+    return parsed_text, elements
 
 
 @allow_lone_surrogates
@@ -195,30 +192,32 @@ def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
 
     At most `MAX_EVENTS` + 1 elements are returned, which is enough to detect an oversized batch.
     """
-    return text, [element for element in msgspec.structs.astuple(_array.decode(text)) if element is not _ABSENT]
+    slots = msgspec.structs.astuple(_array_decoder.decode(text))
+    return text, [element for element in slots if element is not _ABSENT]
 
 
 def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> BatchEvent | Problem:
     try:
-        members = _members.decode(raw)
+        fields = _fields_decoder.decode(raw)
     except msgspec.ValidationError:
-        fields = _parse_with_duplicates(raw)
-        if isinstance(fields, Problem):
-            return fields
-        members = fields
-    payload = bytes(members.payload)
-    event_id, has_time = members.event_id, members.deliver_at != _NULL
-    if members.type is msgspec.UNSET or not members.type:
+        reparsed = _parse_raw_fields(raw)
+        if isinstance(reparsed, Problem):
+            return reparsed
+        fields = reparsed
+    payload = bytes(fields.payload)
+    event_id = fields.event_id
+    has_time = fields.deliver_at != _NULL
+    if fields.type is msgspec.UNSET or not fields.type:
         return _NO_TYPE
     try:
-        check_event_type(members.type)
+        check_event_type(fields.type)
         if event_id is not None:
             check_key(event_id)
-        subject = None if members.subject == _NULL else subject_digest(decode_string(members.subject) or "")
-        key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
-        pin = None if members.schema == _NULL else parse_schema_pin(decode_string(members.schema) or "")
-        deliver_at = parse_deliver_at(decode_string(members.deliver_at), now) if has_time else None
-        channels = None if members.channels == _NULL else _parse_channels(members.channels)
+        subject = None if fields.subject == _NULL else subject_digest(decode_string(fields.subject) or "")
+        key = None if fields.ordering_key == _NULL else check_ordering_key(decode_string(fields.ordering_key) or "")
+        pin = None if fields.schema == _NULL else parse_schema_pin(decode_string(fields.schema) or "")
+        deliver_at = parse_deliver_at(decode_string(fields.deliver_at), now) if has_time else None
+        channels = None if fields.channels == _NULL else _parse_channels(fields.channels)
     except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt, InvalidChannels) as error:
         return Problem(ErrorCode.MALFORMED, f"Invalid `{_FIELD_OF_ERROR[type(error)]}`. {error}.")
     except (InvalidEventType, InvalidSchemaName) as error:
@@ -230,14 +229,14 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
-    tenant = None if members.tenant is msgspec.UNSET else members.tenant
-    schema = pinned_schema(pin, members.type)
-    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time, channels)
+    tenant = None if fields.tenant is msgspec.UNSET else fields.tenant
+    schema = pinned_schema(pin, fields.type)
+    return BatchEvent(fields.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time, channels)
 
 
 def _parse_channels(raw: msgspec.Raw) -> tuple[str, ...]:
     try:
-        names = _strings.decode(raw) if len(raw) <= _MAX_CHANNELS_BYTES else None
+        names = _channels_decoder.decode(raw) if len(raw) <= _MAX_CHANNELS_BYTES else None
     except msgspec.ValidationError:
         names = None
     if names is None:
@@ -245,33 +244,34 @@ def _parse_channels(raw: msgspec.Raw) -> tuple[str, ...]:
     return check_channels(names)
 
 
-def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
-    """Parse an element leniently after strict parsing has failed.
+def _parse_raw_fields(raw: msgspec.Raw) -> _EventFields | Problem:
+    """Parse an element that failed typed decoding, and return its problem if it has one.
 
-    Strict parsing rejects a repeated field if any of its values has the wrong type. Here, only the last value counts.
+    It may still be valid. Typed decoding rejects a repeated field if any of its values has the wrong type, but only the
+    last value counts.
     """
     try:
-        members = _untyped.decode(raw)
+        fields = _raw_fields_decoder.decode(raw)
     except msgspec.ValidationError as error:
         return _decode_problem(str(error))
-    event_type, event_id = decode_string(members.type), decode_string(members.event_id)
+    event_type, event_id = decode_string(fields.type), decode_string(fields.event_id)
     if not event_type:
         return _NO_TYPE
-    if event_id is None and members.event_id != _NULL:
+    if event_id is None and fields.event_id != _NULL:
         return _BAD_ID
-    tenant = decode_string(members.tenant)
-    if tenant is None and members.tenant:
+    tenant = decode_string(fields.tenant)
+    if tenant is None and fields.tenant != _ABSENT:
         return _BAD_TENANT
     return _EventFields(
         event_type,
         event_id,
-        members.payload,
+        fields.payload,
         msgspec.UNSET if tenant is None else tenant,
-        members.subject,
-        members.ordering_key,
-        members.schema,
-        members.deliver_at,
-        members.channels,
+        fields.subject,
+        fields.ordering_key,
+        fields.schema,
+        fields.deliver_at,
+        fields.channels,
     )
 
 
@@ -282,35 +282,36 @@ def _decode_problem(error: str) -> Problem:
     return Problem(ErrorCode.MALFORMED, _FORMAT_HINT)
 
 
-def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
-    """Restore the original bytes from `body` in each payload whose lone Unicode surrogates were replaced for decoding.
-
-    The replacement has the same length as the original, so byte offsets stay valid.
-    """
-    for index, (decoded, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
-        element = elements[index]
-        if isinstance(element, BatchEvent) and _SURROGATE_SUBSTITUTE in element.payload and bytes(decoded) != original:
-            elements[index] = element._replace(payload=_original_payload(original))
+def _restore_payloads(events: list[BatchEvent | Problem], elements: Sequence[msgspec.Raw], body: bytes) -> None:
+    """Give each event whose lone surrogates were replaced its original payload from `body`."""
+    originals = _original_elements(elements, body)
+    for index, (element, original) in enumerate(zip(elements, originals, strict=True)):
+        event = events[index]
+        if isinstance(event, BatchEvent) and _SURROGATE_SUBSTITUTE in event.payload and bytes(element) != original:
+            events[index] = event._replace(payload=_original_payload(original))
 
 
-def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
-    """Yield each element's original bytes. Only whitespace and a comma separate the elements."""
+def _original_elements(elements: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
+    """Yield each element's bytes from `body`. Only whitespace and a comma separate the elements."""
     offset = body.index(b"[") + 1
-    for element in raw:
-        offset = _match_end(_BETWEEN_ELEMENTS.match(body, offset), offset)
+    for element in elements:
+        if separator := _BETWEEN_ELEMENTS.match(body, offset):
+            offset = separator.end()
         yield body[offset : offset + len(element)]
         offset += len(element)
 
 
 def _original_payload(element: bytes) -> bytes:
-    """Return the payload of a valid element that contains lone surrogates."""
-    for escape, disguise in _DISGUISES:
-        element = element.replace(escape, disguise)
-    payload = bytes(_untyped.decode(element).payload)
-    for escape, disguise in _DISGUISES:
-        payload = payload.replace(disguise, escape)
+    """Return the exact payload of a valid element that contains lone surrogates.
+
+    The decoder must find the payload without seeing them, and `_SURROGATE_SUBSTITUTE` cannot be undone. So the start of
+    each surrogate escape is swapped for a placeholder, and swapped back afterward. A placeholder ends in a byte that
+    UTF-8 never contains. The decoder accepts it, because it does not check the encoding of raw values.
+    """
+    placeholders = ((rb"\ud", b"\\n\xfe"), (rb"\uD", b"\\n\xff"))
+    for escape, placeholder in placeholders:
+        element = element.replace(escape, placeholder)
+    payload = bytes(_raw_fields_decoder.decode(element).payload)
+    for escape, placeholder in placeholders:
+        payload = payload.replace(placeholder, escape)
     return payload
-
-
-def _match_end(match: re.Match[Any] | None, offset: int) -> int:
-    return offset if match is None else match.end()

@@ -14,6 +14,7 @@ import logging
 from collections import Counter
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import fair_share, ids
@@ -35,7 +36,7 @@ from relay.store.sources.rejections import RejectionStore
 
 MAX_WAITING_BYTES = 32 * 1024 * 1024
 _OVERHEAD_BYTES = 8 * 1024
-"""What a waiting request costs beyond its content. This also bounds their number."""
+"""The memory that a waiting request is charged beyond its content. This also bounds the number of such requests."""
 
 _MAX_PARSED_BYTES = 256 * 1024
 """A larger unverified body is not searched for its event's ID."""
@@ -58,6 +59,17 @@ class _Waiting:
     is_done: asyncio.Event = field(default_factory=asyncio.Event)
 
 
+class _FullSource(NamedTuple):
+    """The stored rejections of a source that was full at its last write, and when to try another write."""
+
+    usage: Usage
+    recheck_at: float
+
+    def is_outdated(self, now: float) -> bool:
+        """Return whether the recheck is so overdue that the source no longer counts as full."""
+        return now > self.recheck_at + RECHECK_SECONDS
+
+
 class RejectionKeeper:
     """One process's unwritten rejections."""
 
@@ -66,10 +78,9 @@ class RejectionKeeper:
         self._activity = activity
         self._runtime = runtime
         self._queues: dict[tuple[str, UUID], list[_Waiting]] = {}  # By (tenant, source ID), in the order of service.
-        self._held: Counter[UUID] = Counter()  # The cost of each source's waiting requests.
-        self._total = 0
-        # For each full source: how much it has stored, and when to check that again. The oldest entry is first.
-        self._usage: dict[UUID, tuple[Usage, float]] = {}
+        self._waiting_bytes: Counter[UUID] = Counter()  # By source ID.
+        self._total_waiting_bytes = 0
+        self._full_sources: dict[UUID, _FullSource] = {}  # The oldest entry is first.
         self._writing: asyncio.Task[None] | None = None
 
     async def keep(
@@ -79,19 +90,21 @@ class RejectionKeeper:
         assert source.options is not None, "only a supported source verifies requests"
         cost = request.size + _OVERHEAD_BYTES
         digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
-        has_memory = fair_share.fits(cost, held=self._held[source.id], total=self._total, limit=MAX_WAITING_BYTES)
+        has_memory = fair_share.fits(
+            cost, held=self._waiting_bytes[source.id], total=self._total_waiting_bytes, limit=MAX_WAITING_BYTES
+        )
         if not (has_memory and self._may_fit(source.id, cause, request, digest)):
             self._activity.record(source.id, NotKept(1, at, at))
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
-        subject, repeats = _subject(source, request, limit), max_repeats(request, limit)
-        rejection = NewRejection(
-            rejection_id, at, cause, subject, request, digest, repeats, _event_key(source, request)
-        )
+        subject = _subject(source, request, limit)
+        repeat_limit = max_repeats(request, limit)  # How many more copies of this request can be stored.
+        event_key = _event_key(source, request)
+        rejection = NewRejection(rejection_id, at, cause, subject, request, digest, repeat_limit, event_key)
         waiting = _Waiting(rejection, cost)
         self._queues.setdefault((source.tenant, source.id), []).append(waiting)
-        self._held[source.id] += cost
-        self._total += cost
+        self._waiting_bytes[source.id] += cost
+        self._total_waiting_bytes += cost
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="keeping rejections")
         try:
@@ -108,15 +121,15 @@ class RejectionKeeper:
 
     def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
         """Return whether the source may have room for the request, so that a write is worth trying."""
-        usage, recheck_at = self._usage.get(source_id) or (Usage(), 0.0)
+        last_write = self._full_sources.get(source_id) or _FullSource(Usage(), recheck_at=0.0)
         now = self._runtime.monotonic()
-        is_repeat = digest in usage.fingerprints
+        is_repeat = digest in last_write.usage.fingerprints
         size = request.size - len(request.body) if is_repeat else request.size  # Copies share one stored body.
-        is_usage_outdated = recheck_at + RECHECK_SECONDS < now
-        if usage.admits(cause, size, is_repeat=is_repeat) or is_usage_outdated:
+        if last_write.usage.admits(cause, size, is_repeat=is_repeat) or last_write.is_outdated(now):
             return True
-        # The source is full. When a recheck is due, let one request through.
-        return now >= recheck_at and not self._held[source_id]
+        # The source is full. When a recheck is due, let one request through, unless another is already waiting.
+        has_waiting_request = self._waiting_bytes[source_id] != 0
+        return now >= last_write.recheck_at and not has_waiting_request
 
     async def _write_all(self) -> None:
         while self._queues:
@@ -129,6 +142,7 @@ class RejectionKeeper:
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
         kept: set[UUID] = set()
         try:
+            # A large body must first reserve its share of the process's memory for payloads.
             async with payload_memory.turn(tenant, max(waiting.cost for waiting in batch)):
                 kept, usage = await self._store.keep(tenant, source_id, [waiting.rejection for waiting in batch])
             self._remember(source_id, usage, is_full=len(kept) != len(batch))
@@ -141,23 +155,23 @@ class RejectionKeeper:
                 if waiting.rejection.id not in kept:
                     at = waiting.rejection.received_at
                     self._activity.record(source_id, NotKept(1, at, at))
-                self._held[source_id] -= waiting.cost
-                self._total -= waiting.cost
+                self._waiting_bytes[source_id] -= waiting.cost
+                self._total_waiting_bytes -= waiting.cost
                 waiting.is_done.set()
-            if not self._held[source_id]:
-                del self._held[source_id]
+            if not self._waiting_bytes[source_id]:
+                del self._waiting_bytes[source_id]
 
     def _remember(self, source_id: UUID, usage: Usage, *, is_full: bool) -> None:
-        """Note the usage of a source that turned a request away, and forget the usage of sources that are idle."""
+        """Record whether a source is full, and drop the outdated records of other sources."""
         now = self._runtime.monotonic()
-        self._usage.pop(source_id, None)
-        while self._usage:
-            oldest, (_, outdated_at) = next(iter(self._usage.items()))
-            if now <= outdated_at + RECHECK_SECONDS:
+        self._full_sources.pop(source_id, None)
+        while self._full_sources:
+            oldest_id = next(iter(self._full_sources))
+            if not self._full_sources[oldest_id].is_outdated(now):
                 break
-            del self._usage[oldest]
+            del self._full_sources[oldest_id]
         if is_full:
-            self._usage[source_id] = usage, now + RECHECK_SECONDS
+            self._full_sources[source_id] = _FullSource(usage, recheck_at=now + RECHECK_SECONDS)
 
 
 def _event_key(source: VendorSource, request: KeptRequest) -> str | None:
