@@ -148,9 +148,9 @@ class ValidatorPool:
         try:
             response = await validator.call(request)
         except (LimitExceeded, WorkerTimedOut):
-            self._probation.record(tenant, is_slow=True)
+            self._probation.record(tenant, add=True)
             raise
-        self._probation.record(tenant, is_slow=response.seconds > self._limits.long_seconds)
+        self._probation.record(tenant, add=response.seconds > self._limits.long_seconds)
         return response.result
 
 

@@ -60,9 +60,11 @@ logger = logging.getLogger(__name__)
 class ScriptPool:
     """A process's script workers. Each starts on first use.
 
-    `tenant` is the endpoint's own tenant, so that the customers of one organization also take turns. A script's failure
-    is a result. A lost worker raises `WorkerUnavailable`, and a full queue raises its subclass `WorkerBusy`.
-    `max_slow_waiting` replaces `limits.max_waiting` at every worker except the quick one.
+    Tenants take turns at each worker. Pass the endpoint's own tenant as `tenant`, not its organization, so that each
+    customer gets a turn. Scripts that customers wrote have their own four workers.
+
+    A script's failure is a result. A lost worker raises `WorkerUnavailable`, and a full queue raises its subclass
+    `WorkerBusy`. `max_slow_waiting` replaces `limits.max_waiting` at every worker except the quick one.
     """
 
     def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS, *, max_slow_waiting: int | None = None) -> None:
@@ -93,9 +95,9 @@ class ScriptPool:
             "transformationsParams": msgspec.Raw(params),
             "event": describe_event(given),
         }
-        now = int(given.now.replace(microsecond=0).timestamp()) * 1000 + given.now.microsecond // 1000
+        now_ms = int(given.now.replace(microsecond=0).timestamp()) * 1000 + given.now.microsecond // 1000
         payload = given.payload.removeprefix(BOM_UTF8)
-        call = Call(msgspec.json.encode(webhook), payload, now, given.seed, max_body_bytes, is_preview)
+        call = Call(msgspec.json.encode(webhook), payload, now_ms, given.seed, max_body_bytes, is_preview)
         response = await self._submit(tenant, script, call)
         outcome = _failure(response) or check_output(
             given, response.properties, response.body, max_body_bytes=max_body_bytes
@@ -138,33 +140,37 @@ class _WorkerGroup:
         self._slow_worker = Worker(program, slow_limits)
         self._runaway_worker = Worker(program, slow_limits, niceness=SLOW_WORKER_NICENESS)
         self.workers = (self._quick_worker, self._trial_worker, self._slow_worker, self._runaway_worker)
-        # Each is a set of scripts. `record(is_slow=True)` adds a script, and a run of `is_slow=False` removes it.
-        self._slow = Probation(limits.probation_requests)
+        # These are sets of scripts. A script leaves a set after a number of calls that do not add it again.
+        self._too_slow_for_quick = Probation(limits.probation_requests)
         self._proven = Probation(_PROVEN_CALLS)
         self._runaway = Probation(limits.probation_requests)
 
     async def submit(self, tenant: str, request: Request) -> Response:
+        """Run a request on the right worker. If it exceeds the quick worker's limits, run it again on another."""
         script = (tenant, hash(request.code))
         needs_time = request.call is not None and len(request.call.payload) > _MAX_QUICK_PAYLOAD_BYTES
         while True:
             worker = self._choose(script, needs_time)
-            is_quick = worker is self._quick_worker
+            on_quick_worker = worker is self._quick_worker
             async with worker.acquire(tenant):
-                if worker is not self._runaway_worker and self._is_demoted(script, is_quick):
+                if worker is not self._runaway_worker and self._is_demoted(script, on_quick_worker):
                     continue  # Another call of the script was slow while this one was waiting.
+                cpu_seconds = self._quick_seconds if on_quick_worker else MAX_CPU_SECONDS
                 try:
-                    response = await _call(worker, request, self._quick_seconds if is_quick else MAX_CPU_SECONDS)
+                    response = await _call(worker, request, cpu_seconds)
                 except WorkerTimedOut:
                     if worker is self._runaway_worker:  # Its low priority lets a busy machine starve it.
                         raise WorkerBusy("the low-priority worker got no CPU time") from None
                     raise
             hit_limit = response.failure is not None and response.failure.is_limit
-            self._slow.record(script, is_slow=hit_limit or response.seconds > self._quick_seconds)
-            if not (is_quick and hit_limit):
-                self._proven.record(script, is_slow=not is_quick and not hit_limit)
-                self._runaway.record(script, is_slow=hit_limit)
-                return response
-            needs_time = True
+            self._too_slow_for_quick.record(script, add=hit_limit or response.seconds > self._quick_seconds)
+            if on_quick_worker and hit_limit:
+                needs_time = True
+                continue
+            finished_long_call = not on_quick_worker and not hit_limit
+            self._proven.record(script, add=finished_long_call)
+            self._runaway.record(script, add=hit_limit)
+            return response
 
     async def close(self) -> None:
         for worker in self.workers:
@@ -173,13 +179,13 @@ class _WorkerGroup:
     def _choose(self, script: tuple[str, int], needs_time: bool) -> Worker[Response]:
         if script in self._runaway:
             return self._runaway_worker
-        if needs_time or script in self._slow:
+        if needs_time or script in self._too_slow_for_quick:
             return self._slow_worker if script in self._proven else self._trial_worker
         return self._quick_worker
 
-    def _is_demoted(self, script: tuple[str, int], is_quick: bool) -> bool:
+    def _is_demoted(self, script: tuple[str, int], on_quick_worker: bool) -> bool:
         """Return whether the script now belongs on a slower worker than the one that it has waited for."""
-        return script in (self._slow if is_quick else self._runaway)
+        return script in (self._too_slow_for_quick if on_quick_worker else self._runaway)
 
 
 @asynccontextmanager

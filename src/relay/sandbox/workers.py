@@ -91,21 +91,25 @@ class Program(Generic[ResponseT]):
 
 
 class Probation:
-    """The tenants or scripts that recently had a slow request. Each leaves after `requests` consecutive fast ones."""
+    """A set of the tenants or scripts that recently had a certain kind of request, such as a slow one.
+
+    Each leaves the set after `requests` consecutive requests of other kinds.
+    """
 
     def __init__(self, requests: int, capacity: int = 10_000) -> None:
         self._requests = requests
         self._capacity = capacity
-        # How many more fast requests each one needs.
+        # How many more requests each one needs to leave.
         self._remaining: dict[Hashable, int] = {}
 
     def __contains__(self, sender: Hashable) -> bool:
         return sender in self._remaining
 
-    def record(self, sender: Hashable, *, is_slow: bool) -> None:
+    def record(self, sender: Hashable, *, add: bool) -> None:
+        """Record a request. With `add`, the sender enters the set or starts its count again."""
         remaining = self._remaining.pop(sender, 0) - 1
-        if is_slow or remaining > 0:
-            self._remaining[sender] = self._requests if is_slow else remaining
+        if add or remaining > 0:
+            self._remaining[sender] = self._requests if add else remaining
         if len(self._remaining) > self._capacity:
             del self._remaining[next(iter(self._remaining))]
 

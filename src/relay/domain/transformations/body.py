@@ -1,7 +1,10 @@
 """Encode a script's payload for the content type that the script or its endpoint declares.
 
-A JSON type gets JSON. With any other type, a string is sent as that text, and a form's object as its fields. Other
-values stay JSON, which is also valid as plain text or YAML, unless the type is known to be another format.
+- With a JSON type, the payload is sent as JSON.
+- With any other type, a string is sent as its text, without quotes.
+- With the form type, an object is sent as URL-encoded fields.
+- Any other value is sent as JSON, which is also valid as plain text or YAML. It is rejected if the type is known to be
+  another format, such as XML.
 """
 
 from __future__ import annotations
@@ -27,7 +30,7 @@ _OTHER_FORMAT = re.compile(
 _CHARSET = re.compile(r';\s*charset\s*=\s*"?([^\s";]+)', re.IGNORECASE)
 # The charset in a declaration such as <?xml version="1.0" encoding="ISO-8859-1"?>.
 _XML_ENCODING = re.compile(r"""<\?xml\s[^>]{0,100}?encoding\s*=\s*["']([\w-]+)""")
-# Python has other codecs, but some of them are not charsets, and take quadratic time.
+# The charsets that Relay encodes. Python has other codecs, but some of them are not charsets, and take quadratic time.
 _KNOWN_CHARSET = re.compile(
     r"utf-?8|utf-(16|32)(le|be)?|(us-)?ascii|latin-?1|iso-8859-([1-9]|1[013-6])|(windows-|cp)125[0-8]"
     r"|shift[_-]jis|iso-2022-jp|euc-(jp|kr)|gbk|gb2312|gb18030|big5|koi8-[ru]"
@@ -54,37 +57,34 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
     if kind == _FORM and has_too_many_values(payload):
         raise InvalidBody(_TOO_MANY_FIELDS)
     text = payload.decode("utf-8-sig")
-    is_parsed = kind == _FORM or text.lstrip().startswith('"')
-    value = json.loads(text, parse_int=_Number, parse_float=_Number) if is_parsed else None
-    # Not `isinstance`, because a `_Number` is a `str` too.
-    if type(value) is str:
-        text = value
-    elif kind != _FORM and _OTHER_FORMAT.search(kind):
+    form_fields = None
+    is_string = text.lstrip().startswith('"')
+    if is_string:
+        text = json.loads(text)
+    elif kind == _FORM:
+        # Numbers are parsed as strings, so that they keep their original digits.
+        form_fields = _form_fields(json.loads(text, parse_int=str, parse_float=str))
+    elif _OTHER_FORMAT.search(kind):
         raise InvalidBody(f"Relay cannot convert `payload` to {kind}; set it to a string, or use a JSON Content-Type")
-    declared = _CHARSET.search(content_type) or _XML_ENCODING.match(text)
-    label = declared[1].lower() if declared else "utf-8"
-    charset = label if _KNOWN_CHARSET.fullmatch(label) else "ascii"
+
+    declaration = _CHARSET.search(content_type) or _XML_ENCODING.match(text)
+    declared = declaration[1].lower() if declaration else "utf-8"
+    # With a charset that Relay does not know, only ASCII text can be sent.
+    charset = declared if _KNOWN_CHARSET.fullmatch(declared) else "ascii"
     try:
-        if kind == _FORM and type(value) is not str:
-            fields = [(_well_formed(name), _well_formed(text)) for name, text in _form_fields(value)]
-            return urlencode(fields, encoding=charset).encode(), "ascii"
-        return _well_formed(text).encode(charset), charset
+        if form_fields is None:
+            return _well_formed(text).encode(charset), charset
+        pairs = [(_well_formed(name), _well_formed(value)) for name, value in form_fields]
+        return urlencode(pairs, encoding=charset).encode(), "ascii"
     except UnicodeEncodeError as error:
         character = f"U+{ord(error.object[error.start]):04X}"
-        raise InvalidBody(
-            f"Relay cannot encode the character {character} of `payload` as {label}; remove it, or use another charset"
-        ) from None
+        problem = f"Relay cannot encode the character {character} of `payload` as {declared}"
+        raise InvalidBody(f"{problem}; remove it, or use another charset") from None
 
 
 def _well_formed(text: str) -> str:
-    """Replace half of a character, which cutting a string in JavaScript can leave."""
+    """Replace lone surrogates. JavaScript leaves one when a script cuts a string in the middle of a character."""
     return re.sub(r"[\ud800-\udfff]", "\N{REPLACEMENT CHARACTER}", text)
-
-
-class _Number(str):
-    """A JSON number with its original digits."""
-
-    __slots__ = ()
 
 
 def _form_fields(payload: object) -> list[tuple[str, str]]:
