@@ -52,8 +52,8 @@ _VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hma
 async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
     """Return the sources by name.
 
-    The warnings about routing check only `MAX_CHECKED` sources. With `needed`, the later pages contribute only the
-    sources with these names.
+    Pass `needed` to save memory. The result then has the sources with those names, and otherwise only enough pages for
+    the warnings about routing, which check up to `MAX_CHECKED` sources.
     """
     loaded: list[SourceRow] = []
     before = NEWEST
@@ -84,6 +84,7 @@ def _export_briefly(source: SourceRow) -> Fields:
 
 def _keep_equivalent(vendor: VendorRow, old: Mapping[str, object], new: Mapping[str, object]) -> Fields:
     """Return every option from `new`, but with its value from `old` wherever both mean the same."""
+    # A source from before release 0.5.0 derives its event types by older rules, so its defaults mean something else.
     kept = keep_equivalent(vendor.provider, old, new, has_former_types=not vendor.created_since_0_5)
     return {name: kept.get(name) for name in OPTION_NAMES}
 
@@ -94,7 +95,7 @@ def _export_source(source: SourceRow) -> Fields:
     if vendor is None:
         subject = {"certificate_subject": source.certificate_subject} if source.certificate_subject else {}
         return {"auth": list(source.auth), **subject, "type_from": source.type_from}
-    # Without a `url_token`, the secret is the URL, which Relay generates.
+    # A source without a `url_token` has no secret to export. Its only secret is its ingest URL, which Relay generates.
     secret = {} if vendor.url_token is None else _MASKED_SECRET
     options = {name: vendor.overrides.get(name) for name in OPTION_NAMES}
     return {"provider": vendor.provider, **secret, **options, EXPECT_EVERY.name: vendor.expect_every_seconds}
@@ -163,61 +164,84 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
     if await ctx.credentials.is_open():
         raise ProblemError(FIRST_KEY)
     names = [field for field, value in fields.items() if value is not None]
-    shown = diff(None, fields | _MASKED_SECRET, names)
-    change = ConfigDiff(action="create", path=["sources", name], fields=list(shown))
+    field_diffs = diff(None, fields | _MASKED_SECRET, names)
+    change = ConfigDiff(action="create", path=["sources", name], fields=list(field_diffs))
 
     async def create(client: Client) -> None:
         created = await sources.create_source(client, new, base_url)
         plan.add_warnings(created.warnings)
         if created.ingest_url is not None:
-            # Add the URL to the reported change. A repeated transaction generates another, which replaces it.
-            change.fields[len(shown) :] = diff(None, {"ingest_url": created.ingest_url}, ["ingest_url"])
+            # Add the URL to the reported change. If the transaction is retried, only the last URL is reported.
+            url_diffs = diff(None, {"ingest_url": created.ingest_url}, ["ingest_url"])
+            change.fields[:] = field_diffs + url_diffs
 
     plan.steps.append((change, create))
 
 
 async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fields, base_url: str) -> None:
+    """Plan the update of an existing source, and then the rotation of its secret if the file has a new one."""
     old, vendor, path = _export_source(source), source.vendor, ("sources", source.name)
     if fields.pop("provider", old.get("provider")) != old.get("provider"):
         raise invalid_field("provider", "A source's provider cannot change. Add a source with another name.")
     defaults = {"type_from": None} if vendor is None else _VENDOR_DEFAULTS
     fields = plan.resolve_omitted(path, fields, _export_briefly(source), defaults)
-    requested, secret = parse_body(SourceChange, fields), None
+    requested = parse_body(SourceChange, fields)
     if vendor is None:
-        config = sources.read_change(requested, source)
-        new = {"auth": list(config.auth), "certificate_subject": config.certificate_subject}
-        new["type_from"] = config.type_from
-        if config.certificate_subject != source.certificate_subject:
-            await _check_subject(ctx, config.certificate_subject)
-        if config.needs_new_secret(source.config):
-            plan.warnings.append(f"{source.name} loses its secret. Get a new one with `relay sources rotate-secret`.")
+        new = await _check_application_change(ctx, plan, source, requested)
+        needs_rotation = False
     else:
-        secret = vendors.read_secret(vendor.provider, requested)
-        overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
-        new = _keep_equivalent(vendor, vendor.overrides, overrides)
-        new[EXPECT_EVERY.name] = requested.settings().get(EXPECT_EVERY.name, vendor.expect_every_seconds)
-        if differing(old, new) or secret not in (None, vendor.secret):
-            options = parse_options(vendor.provider, overrides)
-            check_key(options, secret or vendor.secret)
-            if not _fits(options, vendor.secret):
-                # The old secret cannot stay valid under the new options. The change replaces it, without a rotation.
-                new["secret"] = MASK
-        if secret is not None and vendor.secret not in (None, secret):
-            overlap = 0.0 if "secret" in new else ctx.deps.secret_overlap_seconds
-            await warn_of_source_secret(ctx, plan, source, secret, overlap)
-        plan.warnings += [f"{source.name}: {text}" for text in await warn_of_waiting_events(ctx, source, secret)]
-        _record_vendor(plan, source.name, vendor, overrides, secret)
-    names = differing(old | {"secret": None}, new)
-    if names:
-        change = parse_body(SourceChange, {name: fields[name] for name in names if name in fields})
+        new, needs_rotation = await _check_vendor_change(ctx, plan, source, vendor, requested)
+    # Clear the old secret's mask, so that a mask in `new` counts as a change.
+    changed = differing(old | {"secret": None}, new)
+    if changed:
+        change = parse_body(SourceChange, {name: fields[name] for name in changed if name in fields})
         write = partial(sources.change_source, source_id=source.id, change=change, base_url=base_url)
-        plan.add("change", path, partial(_write_and_warn, plan, write), diff(old, new, names))
-    if vendor is not None and secret not in (None, vendor.secret) and "secret" not in names:
+        plan.add("change", path, partial(_write_and_warn, plan, write), diff(old, new, changed))
+    if needs_rotation:
         rotation = SourceRotation(secret=requested.secret)
         rotate = partial(sources.rotate_source, source_id=source.id, rotation=rotation, base_url=base_url)
-        plan.add(
-            "change", path, partial(_write_and_warn, plan, rotate), diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
-        )
+        secret_diff = diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+        plan.add("change", path, partial(_write_and_warn, plan, rotate), secret_diff)
+
+
+async def _check_application_change(ctx: Context, plan: Plan, source: SourceRow, requested: SourceChange) -> Fields:
+    """Validate a change to a source that is not a vendor's, and return the source's new fields."""
+    config = sources.read_change(requested, source)
+    if config.certificate_subject != source.certificate_subject:
+        await _check_subject(ctx, config.certificate_subject)
+    if config.needs_new_secret(source.config):
+        plan.warnings.append(f"{source.name} loses its secret. Get a new one with `relay sources rotate-secret`.")
+    return {"auth": list(config.auth), "certificate_subject": config.certificate_subject, "type_from": config.type_from}
+
+
+async def _check_vendor_change(
+    ctx: Context, plan: Plan, source: SourceRow, vendor: VendorRow, requested: SourceChange
+) -> tuple[Fields, bool]:
+    """Validate a change to a vendor's source. Return the source's new fields, and whether to rotate its secret.
+
+    A rotation keeps the old secret valid for a while. If the old secret is invalid with the new options, the update
+    replaces it at once instead, and the new fields include a masked `secret`.
+    """
+    secret = vendors.read_secret(vendor.provider, requested)
+    has_new_secret = secret is not None and secret != vendor.secret
+    overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
+    new = _keep_equivalent(vendor, vendor.overrides, overrides)
+    new[EXPECT_EVERY.name] = requested.settings().get(EXPECT_EVERY.name, vendor.expect_every_seconds)
+
+    replaces_at_once = False
+    if differing(_export_source(source), new) or has_new_secret:
+        options = parse_options(vendor.provider, overrides)
+        check_key(options, secret or vendor.secret)
+        replaces_at_once = not _is_valid_secret(options, vendor.secret)
+    if replaces_at_once:
+        new["secret"] = MASK
+
+    if secret is not None and has_new_secret and vendor.secret is not None:
+        overlap = 0.0 if replaces_at_once else ctx.deps.secret_overlap_seconds
+        await warn_of_source_secret(ctx, plan, source, secret, overlap)
+    plan.warnings += [f"{source.name}: {text}" for text in await warn_of_waiting_events(ctx, source, secret)]
+    _record_vendor(plan, source.name, vendor, overrides, secret)
+    return new, has_new_secret and not replaces_at_once
 
 
 async def _write_and_warn(
@@ -227,7 +251,7 @@ async def _write_and_warn(
 
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
-    """Store a vendor source's state after the apply in the plan, where the planning of endpoints reads it."""
+    """Record the state that a vendor's source will have. The planning of endpoints reads it from `plan`."""
     old_prefix = vendor.overrides.get("type_prefix") or vendor.provider
     new_prefix = overrides.get("type_prefix") or vendor.provider
     has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
@@ -241,8 +265,7 @@ def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, 
         plan.supplied_secrets.add(name)
 
 
-def _fits(options: VendorOptions, secret: Secret | None) -> bool:
-    """Return whether the secret is valid with these options."""
+def _is_valid_secret(options: VendorOptions, secret: Secret | None) -> bool:
     try:
         check_key(options, secret)
     except InvalidOption:
