@@ -72,14 +72,14 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
     owner = None if submitted is None else await deps.sessions.read(submitted)
     if isinstance(owner, UserSession) and not (deps.identity_provider and deps.identity_provider.admits(owner)):
         await deps.sessions.close(token)
-        return Visitor(token, False, None)
+        return Visitor(token, is_new=False, caller=None)
     try:
         caller = await _authenticate(deps, owner)
     except ProblemError as error:
         if error.problem is NO_KEY_YET:
             raise
-        return Visitor(token, submitted is None, None)
-    visitor = Visitor(token, submitted is None, caller)
+        return Visitor(token, is_new=submitted is None, caller=None)
+    visitor = Visitor(token, is_new=submitted is None, caller=caller)
     if visitor.is_anonymous and not is_direct(dict(request.headers.raw)):
         raise ProblemError(NO_KEY_YET)
     mark_authenticated(request.scope)
@@ -113,11 +113,11 @@ async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
     """Sign in with a key. Raise `ProblemError` if it is invalid or lacks the `read` scope."""
     try:
         # Keys contain only characters that are valid in a header.
-        bearer = read_bearer(b"Bearer " + key.strip().encode("ascii", "replace"))
+        key_digest = read_bearer(b"Bearer " + key.strip().encode("ascii", "replace"))
     except ProblemError:
         raise reject(ErrorCode.CREDENTIAL_INVALID, INVALID_KEY) from None
-    assert bearer is not None, "the Bearer scheme was added above"
-    return await open_session_for(deps, bearer)
+    assert key_digest is not None, "the Bearer scheme was added above"
+    return await open_session_for(deps, key_digest)
 
 
 async def open_session_for(deps: ConsoleDeps, owner: bytes | UserSession) -> Visitor:
@@ -125,7 +125,7 @@ async def open_session_for(deps: ConsoleDeps, owner: bytes | UserSession) -> Vis
     caller = await _authenticate(deps, owner)
     token = new_token(deps)
     await deps.sessions.open(token, owner, seconds=SESSION_SECONDS)
-    return Visitor(token, True, caller)
+    return Visitor(token, is_new=True, caller=caller)
 
 
 def set_session_cookie(request: Request, response: Response, token: str) -> None:
@@ -155,8 +155,9 @@ def is_https(request: Request) -> bool:
 
 def check_csrf(request: Request, visitor: Visitor, submitted: str, tenant: str | None = None) -> None:
     """Raise `CsrfFailure` unless the form has this browser's token, for `tenant` if given, and is same-origin."""
-    # Without a tenant, compare only the first half of the token.
-    part = slice(_TOKEN_PART_LENGTH if tenant is None else None)
-    is_valid = hmac.compare_digest(submitted[part].encode(), visitor.form_token(tenant or "")[part].encode())
+    expected = visitor.form_token(tenant or "")
+    if tenant is None:  # Compare only the first half, which is the same for every tenant.
+        submitted, expected = submitted[:_TOKEN_PART_LENGTH], expected[:_TOKEN_PART_LENGTH]
+    is_valid = hmac.compare_digest(submitted.encode(), expected.encode())
     if not (is_valid and is_same_origin(dict(request.headers.raw))):
         raise CsrfFailure

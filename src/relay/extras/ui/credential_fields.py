@@ -19,7 +19,7 @@ from relay.transports.registry import CREDENTIALS, DRIVERS
 FIELDS = {
     f"{name}_{field.name}": (name, field) for name, credential in CREDENTIALS.items() for field in credential.fields
 }
-"""The credential and field behind each input."""
+"""The credential's name and the field behind each input, by the input's name."""
 
 # The `user:password@` part of a URL. A pasted password can contain any character, including `/` and `@`.
 _USERINFO = re.compile(r"^([^/]*//).+@", re.DOTALL)
@@ -27,20 +27,22 @@ _MASKED_USERINFO = rf"\1{MASK}@"
 
 
 class Section(NamedTuple):
-    """A credential's part of a form. `transports` holds the labels of those that use it."""
+    """A credential's part of a form. `transports` has the labels of the transports that use the credential."""
 
     credential: Credential[Any]
     transports: list[str]
     inputs: dict[str, CredentialField]
 
-    def menu(self, key: str) -> list[tuple[str, str]]:
-        field = self.inputs[key]
+    def choices(self, input_name: str) -> list[tuple[str, str]]:
+        """Return the value and label of each option in an input's `<select>`."""
+        field = self.inputs[input_name]
         if field.value_type is bool:
             return [("", "No"), ("true", "Yes")]
         return [("", "Default"), *((choice, choice) for choice in field.choices)]
 
 
 def sections(transports: Collection[str], *, is_operator: bool) -> Iterator[Section]:
+    """Yield a form section for each credential that one of the transports uses."""
     drivers = [DRIVERS[transport] for transport in transports]
     for name, credential in CREDENTIALS.items():
         labels = [driver.label for driver in drivers if credential in driver.credentials]
@@ -48,28 +50,39 @@ def sections(transports: Collection[str], *, is_operator: bool) -> Iterator[Sect
             continue
         inputs = _inputs(name)
         if not is_operator:
-            inputs = {key: field for key, field in inputs.items() if not field.is_operator_only}
+            inputs = {input_name: field for input_name, field in inputs.items() if not field.is_operator_only}
         yield Section(credential, labels, inputs)
 
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
-    return {key: format_value((endpoint[name] or {}).get(field.name)) for key, (name, field) in FIELDS.items()}
+    """Return the text of every input, from an endpoint as the API shows it."""
+    values = {}
+    for input_name, (credential_name, field) in FIELDS.items():
+        credential = endpoint[credential_name] or {}
+        values[input_name] = format_value(credential.get(field.name))
+    return values
 
 
-def facts(endpoint: Mapping[str, Any]) -> list[tuple[str, str]]:
+def labeled_values(endpoint: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Return the label and masked value of each field that is set."""
-    return [(FIELDS[key][1].label, value) for key, value in form_values(endpoint).items() if value]
+    labeled = []
+    for input_name, value in form_values(endpoint).items():
+        _, field = FIELDS[input_name]
+        if value:
+            labeled.append((field.label, value))
+    return labeled
 
 
 def cleared_secrets(form: Mapping[str, str]) -> dict[str, str]:
     """Return a replacement for each submitted value that may hold a secret, so that it is not displayed again."""
     cleared = {}
-    for key, (_, field) in FIELDS.items():
-        if field.is_secret and form.get(key, MASK) != MASK:
-            cleared[key] = ""
-        elif field.is_url and key in form:
-            server, has_query, _ = _USERINFO.sub(_MASKED_USERINFO, form[key]).partition("?")
-            cleared[key] = f"{server}?{MASK}" if has_query else server
+    for input_name, (_, field) in FIELDS.items():
+        if field.is_secret and form.get(input_name, MASK) != MASK:
+            cleared[input_name] = ""
+        elif field.is_url and input_name in form:
+            url = _USERINFO.sub(_MASKED_USERINFO, form[input_name])
+            before_query, question_mark, _ = url.partition("?")
+            cleared[input_name] = f"{before_query}?{MASK}" if question_mark else url
     return cleared
 
 
@@ -83,7 +96,7 @@ def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str,
 
     A new URL counts as an edit of every submitted credential, because a customer must then send them again.
     """
-    edited = {key for key in form if form[key] != before.get(key, "")}
+    edited = {input_name for input_name in form if form[input_name] != before.get(input_name, "")}
     body = {}
     for name in CREDENTIALS:
         submitted = _inputs(name).keys() & form.keys()
@@ -95,10 +108,11 @@ def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str,
 def _read_credential(name: str, form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, object]:
     """Return a credential's fields, without the empty ones."""
     credential = {}
-    for key, field in _inputs(name).items():
-        # Keep a server that the form hides, so that a new key cannot silently move the endpoint.
-        fallback = before.get(key, "") if field.is_url else ""
-        if text := form.get(key, fallback):
+    for input_name, field in _inputs(name).items():
+        # If the form has no input for a URL field, keep the stored URL. Otherwise, replacing only a secret would
+        # clear the URL, and Relay would connect to another server.
+        fallback = before.get(input_name, "") if field.is_url else ""
+        if text := form.get(input_name, fallback):
             credential[field.name] = _parse(field, text)
     return credential
 
@@ -108,12 +122,12 @@ def refused_input(detail: str) -> str | None:
 
     That error has no JSON Pointer. Its detail starts with `credential.field: ` instead.
     """
-    key = detail.partition(": ")[0].replace(".", "_")
-    return key if key in FIELDS else None
+    input_name = detail.partition(": ")[0].replace(".", "_")
+    return input_name if input_name in FIELDS else None
 
 
-def _inputs(credential: str) -> dict[str, CredentialField]:
-    return {key: field for key, (name, field) in FIELDS.items() if name == credential}
+def _inputs(credential_name: str) -> dict[str, CredentialField]:
+    return {input_name: field for input_name, (name, field) in FIELDS.items() if name == credential_name}
 
 
 def _parse(field: CredentialField, text: str) -> object:

@@ -171,7 +171,7 @@ async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry
     driver, source = DRIVERS[endpoint.transport], await find_source(visit, visit.form.text("source"))
     if not settings.is_handler(driver, source):
         return retry
-    return dict((await settings.load_defaults(visit.client, driver, endpoint.url, source)).whole_retry(retry))
+    return dict((await settings.load_defaults(visit.client, driver, endpoint.url, source)).effective_retry(retry))
 
 
 async def _type_picker(visit: PageVisit, source: SourceShown | None) -> dict[str, object]:
@@ -219,7 +219,7 @@ async def _form(
         destination=destination,
         unsupported=unsupported_fields(driver),
         options=list(option_fields(driver, defaults, is_new=endpoint is None)),
-        retries=retry_choices(defaults.whole_retry(None if endpoint else defaults.values["retry"])),
+        retries=retry_choices(defaults.effective_retry(None if endpoint else defaults.values["retry"])),
         retry_defaults={name: settings.input_text(name, defaults.retry.get(name)) for name in settings.RETRY_LABELS},
         vendor_rules=settings.vendor_rules_text(as_json(endpoint)) if endpoint and not is_handler else "",
         source_choices=[(name, name) for name in sources],

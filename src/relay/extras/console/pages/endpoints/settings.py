@@ -46,7 +46,7 @@ _UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never", "dela
 class Setting(NamedTuple):
     """A setting as the endpoint's page shows it. `section` is a key of `SECTIONS`.
 
-    `is_handler_rule` marks a setting for which a vendor's handler has its own default.
+    `is_handler_rule` is true if the setting has one default for vendors' handlers and another for other endpoints.
     """
 
     section: str
@@ -57,26 +57,30 @@ class Setting(NamedTuple):
 
 
 class Defaults(NamedTuple):
-    """The defaults of an endpoint's settings.
-
-    `values` has the options that a new endpoint would get. `retry` is the policy, and `timeout` describes the timeout,
-    that apply if the endpoint's own is null.
-    """
+    """The defaults of an endpoint's settings."""
 
     values: Mapping[str, Any]
+    """The options that a new endpoint would get."""
     retry: Mapping[str, Any]
+    """The retry policy of an endpoint whose `retry` is null."""
     timeout: str
+    """A description of the timeout of an endpoint whose `timeout_seconds` is null."""
 
     def text(self, option: Option, value: object) -> str:
-        return self.timeout if option.name == "timeout_seconds" and value is None else option_text(option, value)
+        if option.name == "timeout_seconds" and value is None:
+            return self.timeout
+        return option_text(option, value)
 
-    def whole_retry(self, rule: Mapping[str, Any] | None) -> Mapping[str, Any]:
-        """Return a retry policy with its missing numbers filled in from the default."""
-        if not rule:
+    def effective_retry(self, policy: Mapping[str, Any] | None) -> Mapping[str, Any]:
+        """Fill in a retry policy's missing fields from the default.
+
+        A policy is either a `preset`, or numbers for the fields in `RETRY_LABELS`.
+        """
+        if not policy:
             return dict(self.retry)
-        if "preset" in rule or "preset" in self.retry:  # A preset cannot be mixed with numbers.
-            return rule
-        return {**self.retry, **rule}
+        if "preset" in policy or "preset" in self.retry:  # A preset cannot be mixed with numbers.
+            return policy
+        return {**self.retry, **policy}
 
 
 def is_duration(name: str) -> bool:
@@ -87,7 +91,8 @@ def input_text(name: str, value: object) -> str:
     """Return a value as a user would type it. A duration has a unit, and is never rounded."""
     if not is_duration(name) or not isinstance(value, int | float):
         return format_value(value)
-    return duration(value) if parse_duration(duration(value)) == value else exact_duration(value)
+    rounded = duration(value)
+    return rounded if parse_duration(rounded) == value else exact_duration(value)
 
 
 def option_text(option: Option, value: object) -> str:
@@ -100,21 +105,21 @@ def option_text(option: Option, value: object) -> str:
     return labels.get(text, text[0].upper() + text[1:])
 
 
-def retry_text(rule: Mapping[str, Any] | None) -> str:
-    if not rule:
+def retry_text(policy: Mapping[str, Any] | None) -> str:
+    if not policy:
         return "Server default"
-    if preset := PRESETS.get(rule.get("preset", "")):
-        return (
-            f"{rule['preset'].capitalize()}: {preset.max_attempts} attempts over {duration(sum(preset.schedule or ()))}"
-        )
-    parts = (
-        f"{label.lower()} {_summary_text(name, rule[name])}" for name, label in RETRY_LABELS.items() if name in rule
-    )
+    if preset := PRESETS.get(policy.get("preset", "")):
+        total = duration(sum(preset.schedule or ()))
+        return f"{policy['preset'].capitalize()}: {preset.max_attempts} attempts over {total}"
+    parts = []
+    for name, label in RETRY_LABELS.items():
+        if name in policy:
+            parts.append(f"{label.lower()} {_summary_text(name, policy[name])}")
     text = ", ".join(parts).capitalize()
-    if not is_complete(rule):
+    if not is_complete(policy):  # The total time depends on the fields that are missing.
         return text
-    _, seconds = planned_retries(DEFAULT.with_overrides(rule))
-    ends_with_window = duration(seconds) == duration(rule.get("window_seconds", 0))
+    _, seconds = planned_retries(DEFAULT.with_overrides(policy))
+    ends_with_window = duration(seconds) == duration(policy.get("window_seconds", 0))
     return text if ends_with_window else f"{text} (ends after about {duration(seconds)})"
 
 
@@ -132,7 +137,8 @@ def default_values(
     chosen = {name: value for name, value in inherited.items() if name not in rejected}
     chosen |= driver.defaults_for(url) if url else driver.defaults
     in_flight = default_in_flight(deps, adaptive=bool(chosen.get("adaptive_concurrency")))
-    return {**{option.name: option.default for option in OPTIONS}, "max_in_flight": in_flight, "retry": None, **chosen}
+    built_in = {option.name: option.default for option in OPTIONS}
+    return {**built_in, "max_in_flight": in_flight, "retry": None, **chosen}
 
 
 def is_handler(driver: TransportDriver, source: SourceShown | None) -> bool:
@@ -145,11 +151,13 @@ async def load_defaults(client: Client, driver: TransportDriver, url: str, sourc
     if is_handler(driver, source):
         values |= await get_handler_defaults(client)
         retry = values["retry"] or {}
-        return Defaults(
-            values, retry if "preset" in retry else limits.retry.numbers() | retry, duration(values["timeout_seconds"])
-        )
+        if "preset" not in retry:
+            retry = limits.retry.numbers() | retry
+        return Defaults(values, retry, timeout=duration(values["timeout_seconds"]))
     timeout = duration(limits.timeout_seconds)
-    if (driver.is_webhook or driver.has_token) and limits.silence_seconds < limits.timeout_seconds:
+    # Webhooks and chats also have a read timeout, which ends a request after `silence_seconds` without any data.
+    has_read_timeout = driver.is_webhook or driver.has_token
+    if has_read_timeout and limits.silence_seconds < limits.timeout_seconds:
         timeout = f"{duration(limits.silence_seconds)} of silence, {timeout} in all"
     return Defaults(values, limits.retry.numbers(), timeout)
 
@@ -179,11 +187,9 @@ def describe_settings(endpoint: Mapping[str, Any], defaults: Defaults) -> list[S
 
 def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple[str, Setting]]:
     """Yield each setting with the name of its API field, which is empty if it has no single field."""
-    retry, tls, oauth2 = endpoint["retry"], endpoint["tls"] or {}, endpoint["oauth2"] or {}
-    yield (
-        "retry",
-        Setting("retries", "Retry policy", retry_text(defaults.whole_retry(retry)), retry == defaults.values["retry"]),
-    )
+    retry = endpoint["retry"]
+    policy_text = retry_text(defaults.effective_retry(retry))
+    yield "retry", Setting("retries", "Retry policy", policy_text, is_default=retry == defaults.values["retry"])
     if text := vendor_rules_text(endpoint):
         yield "", Setting("retries", "For vendors' events", text, is_default=False)
     for option in OPTIONS:
@@ -191,17 +197,30 @@ def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple
             value = endpoint[option.name]
             text = defaults.text(option, value)
             yield option.name, Setting(option.section, option.label, text, value == defaults.values[option.name])
-    for label, text in credential_fields.facts(endpoint):
+    for label, text in credential_fields.labeled_values(endpoint):
         yield "", Setting("security", label, text, is_default=False)
-    for field, section, label, value in (
-        ("filter", "events", "Filter", endpoint["filter"] and json.dumps(endpoint["filter"], ensure_ascii=False)),
-        ("success_statuses", "retries", "Success besides 2xx", ", ".join(map(str, endpoint["success_statuses"]))),
-        ("hmac", "requests", "Own signature", endpoint["hmac"] and endpoint["hmac"]["header"]),
-        ("headers", "requests", "Headers", "; ".join(map(": ".join, endpoint["headers"].items()))),
-        ("tls", "security", "Private CA", tls.get("ca") and "Set"),
-        ("tls", "security", "Client certificate", tls.get("client_certificate") and "Set"),
-        ("oauth2", "security", "OAuth2", oauth2 and f"{oauth2['client_id']} at {oauth2['token_url']}"),
-        ("oauth2", "security", "OAuth2 scopes", " ".join(oauth2.get("scopes", ()))),
-        ("metadata", "general", "Metadata", "; ".join(map("=".join, endpoint["metadata"].items()))),
-    ):
-        yield field, Setting(section, label, value or "Not set", not value)
+    yield from _optional_settings(endpoint)
+
+
+def _optional_settings(endpoint: Mapping[str, Any]) -> Iterator[tuple[str, Setting]]:
+    """Yield the settings that are lists or objects in the API. Each is unset by default."""
+    tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
+    event_filter = json.dumps(endpoint["filter"], ensure_ascii=False) if endpoint["filter"] else ""
+    statuses = ", ".join(str(status) for status in endpoint["success_statuses"])
+    signature_header = endpoint["hmac"]["header"] if endpoint["hmac"] else ""
+    headers = "; ".join(f"{name}: {value}" for name, value in endpoint["headers"].items())
+    oauth2_client = f"{oauth2['client_id']} at {oauth2['token_url']}" if oauth2 else ""
+    metadata = "; ".join(f"{name}={value}" for name, value in endpoint["metadata"].items())
+
+    def setting(section: str, label: str, text: str) -> Setting:
+        return Setting(section, label, text or "Not set", is_default=not text)
+
+    yield "filter", setting("events", "Filter", event_filter)
+    yield "success_statuses", setting("retries", "Success besides 2xx", statuses)
+    yield "hmac", setting("requests", "Own signature", signature_header)
+    yield "headers", setting("requests", "Headers", headers)
+    yield "tls", setting("security", "Private CA", "Set" if tls.get("ca") else "")
+    yield "tls", setting("security", "Client certificate", "Set" if tls.get("client_certificate") else "")
+    yield "oauth2", setting("security", "OAuth2", oauth2_client)
+    yield "oauth2", setting("security", "OAuth2 scopes", " ".join(oauth2.get("scopes", ())))
+    yield "metadata", setting("general", "Metadata", metadata)

@@ -22,8 +22,11 @@ TAIL = "/console/tail"
 """The same page with live updates on."""
 
 LIVE = "live"
+"""The query parameter that is `on` if the page updates itself as events arrive."""
+
 FILTERS = ("q", "state", "delivery_state", "type", "event_id", "customer", "source", "consumer", "since", "until")
 FIELDS = (*FILTERS, SCOPE, LIVE)
+"""The list's query parameters. `SCOPE` can leave out the events of an organization's customers."""
 
 PAGE_SIZE = 50
 
@@ -47,14 +50,19 @@ class Results:
 
     @classmethod
     def of(cls, visit: PageVisit, listing: ListRequest, page: ReceiptPage, rows: Sequence[EventRow]) -> Results:
-        static = replace(listing, fields={**listing.fields, LIVE: ""})
-        links = static.scan_links(page.next_cursor, len(page.data), PAGE_SIZE)
-        if listing.fields[LIVE]:  # The next update would remove the rest of the page.
+        """Build the results from a page of events. `listing` has the URL's parameters and paging cursors."""
+        # The links to other pages turn live updates off.
+        without_live = replace(listing, fields={**listing.fields, LIVE: ""})
+        links = without_live.scan_links(page.next_cursor, found=len(page.data), size=PAGE_SIZE)
+        # A search can stop before the page is full, and the browser then loads more rows from the URL `links.rest`.
+        # A live page does not load them, because its next update would remove them.
+        if listing.fields[LIVE]:
             links = replace(links, rest=None)
+        filters = listing.given.keys() - {LIVE}
         return cls(
             rows=rows,
             has_customers=visit.spans_customers,
-            is_filtered=bool(listing.given.keys() - {LIVE} or listing.cursors),
+            is_filtered=bool(filters or listing.cursors),
             clear_url=ListRequest(PATH, {LIVE: listing.fields[LIVE]}).url(),
             links=links,
             searched_to=page.searched_to,
@@ -65,7 +73,9 @@ def read_listing(visit: PageVisit) -> ListRequest:
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=("since", "until"))
     if listing.fields[LIVE] not in ("", "on"):
         raise bad_filter(LIVE, "Use `on`, or omit the parameter.")
-    return replace(listing, fields={**listing.fields, LIVE: "on"}) if visit.request.url.path == TAIL else listing
+    if visit.request.url.path == TAIL:
+        return replace(listing, fields={**listing.fields, LIVE: "on"})
+    return listing
 
 
 async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> ReceiptPage:
@@ -86,5 +96,6 @@ async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
 
 
 def field_errors(rejection: ProblemError) -> dict[str, str]:
+    """Return the API's error messages by form field."""
     errors = filter_errors(rejection, ("search", *FILTERS))
     return {"q" if name == "search" else name: text for name, text in errors.items()}

@@ -84,7 +84,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         until=overlap_end(endpoint, visit.client.deps.runtime.now()),
         driver=DRIVERS[endpoint.transport],
         may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
-        credentials=credential_fields.facts(endpoint.model_dump()),
+        credentials=credential_fields.labeled_values(endpoint.model_dump()),
         has_vendors_secret=has_vendors_secret(endpoint),
         snippets=endpoint_snippets(endpoint),
     )
