@@ -73,17 +73,19 @@ class ErasureShown(ResponseModel):
 @command(on_full_disk=True)
 async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     """Erase an event's payload. Repeating the call changes nothing."""
-    closed = await ctx.deps.store(ErasureStore).erase_payload(ctx.tenant, receipt_id, ctx.author)
-    if closed is None:
+    closed_count = await ctx.deps.store(ErasureStore).erase_payload(ctx.tenant, receipt_id, ctx.author)
+    if closed_count is None:
         raise not_found("receipt")
-    _count_closed(ctx, closed)
+    _count_closed(ctx, closed_count)
 
 
 @command(is_repair=True)
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
-    digest, covers = subject_digest(new.subject), await _covered(ctx, tenant)
-    erasure, closed = await ctx.deps.store(ErasureStore).start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)
-    _count_closed(ctx, closed)
+    digest = subject_digest(new.subject)
+    covers = await _covered(ctx, tenant)
+    store = ctx.deps.store(ErasureStore)
+    erasure, closed_count = await store.start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)
+    _count_closed(ctx, closed_count)
     return _show(erasure)
 
 
@@ -108,10 +110,10 @@ async def _covered(ctx: Context, reference: str | None) -> str | AllTenants:
     return found.id
 
 
-def _count_closed(ctx: Context, closed: int) -> None:
+def _count_closed(ctx: Context, closed_count: int) -> None:
     """Report the number of receipts that an erasure closed, for the metrics."""
-    if closed:
-        ctx.deps.emit(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed))
+    if closed_count:
+        ctx.deps.emit(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed_count))
 
 
 def _show(erasure: Erasure) -> ErasureShown:

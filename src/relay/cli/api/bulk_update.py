@@ -63,7 +63,7 @@ def find_organization(relay: ApiClient) -> str:
     if selected := relay.http.headers.get("relay-tenant"):
         candidates = [relay.call("GET", f"/v1/tenants/{quote(selected, safe='')}")]
     else:
-        # An operator sees all, and could belong to any.
+        # An organization's key sees only one such tenant. An operator's key may see several, which is ambiguous.
         candidates = first_two_tenants(relay, "organization") + first_two_tenants(relay, "standard")
     if len(candidates) != 1 or candidates[0].get("kind") != "organization":
         raise CommandFailed(
@@ -96,13 +96,17 @@ class BulkUpdate:
             query["cursor"] = page["next_cursor"]
 
     def can_pin(self, endpoint: EndpointShown) -> bool:
-        """Return whether the endpoint can be limited to channels. Vendors' and Relay's own events have none."""
+        """Return whether the endpoint can be "pinned", which means giving it `channels`.
+
+        Vendors' and Relay's own events have no channel, so an endpoint that wants only those would get nothing. The
+        routing rules call an endpoint a `Subscriber`, and a source a `Producer`.
+        """
         subscriber = Subscriber(
             endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
         )
-        wants_everything = subscriber == Subscriber(subscriber.name, event_types=[ALL])
+        wants_everything = subscriber.event_types == [ALL] and subscriber.source is None and subscriber.filter is None
         if wants_everything:
-            return True  # This saves a request for most customers.
+            return True  # Most endpoints do, which saves the request for their tenant's sources.
         self.relay.act_in(endpoint["tenant"])
         try:
             sources: list[SourceShown] = self._retrying(lambda: list(self.relay.pages("/v1/sources")))
@@ -122,8 +126,10 @@ class BulkUpdate:
         for name, requested in self.edit.body_for(lambda: endpoint).items():
             new = requested
             if name == "hmac" and requested:
+                # The API omits the null parts when it returns `hmac`.
                 new = {part: value for part, value in requested.items() if value is not None}
             elif name == "transformation" and requested:
+                # An update is merged into the stored transformation.
                 new = (endpoint.get("transformation") or {}) | requested
             if not is_same(name, endpoint.get(name), new):
                 changed.append(name)
@@ -169,6 +175,7 @@ class BulkUpdate:
         return "updated", [warning for warning in after.get("warnings", []) if warning not in old_warnings]
 
     def _retrying(self, request: Callable[[], T]) -> T:
+        """Retry a request after temporary errors. Raise `CommandFailed` if the whole command must stop."""
         retries = 0
         while True:
             try:
@@ -192,4 +199,5 @@ def _affects_every_endpoint(error: ApiError) -> bool:
         return True
     if error.problem is None:
         return False
-    return error.problem.get("scope") == "admin" or error.problem["code"] == "upgrade_in_progress"
+    lacks_admin_scope = error.problem.get("scope") == "admin"
+    return lacks_admin_scope or error.problem["code"] == "upgrade_in_progress"

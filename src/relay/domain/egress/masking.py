@@ -148,12 +148,12 @@ def _is_random(text: str) -> bool:
 def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
     """Return the URL with `replace` applied to each credential in its path and query."""
 
-    def in_segment(match: re.Match[str]) -> str:
+    def replace_in_segment(match: re.Match[str]) -> str:
         if match["prefix"] or looks_random(match["segment"]):
             return (match["prefix"] or "") + replace(match["segment"])
         return match[0]
 
-    def in_parameter(parameter: str) -> str:
+    def replace_in_parameter(parameter: str) -> str:
         name, equals, value = parameter.partition("=")
         # A bare token can end in base64 padding, which looks like a name with an empty value.
         if not equals or (not value.strip("=") and looks_random(name)):
@@ -161,8 +161,8 @@ def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
         return f"{name}={replace(value)}"
 
     parts = _split(url)
-    query = "&".join(map(in_parameter, parts["query"].split("&"))) if parts["query"] else ""
-    return (parts["origin"] or "") + _SEGMENT.sub(in_segment, parts["path"]) + parts["mark"] + query
+    query = "&".join(map(replace_in_parameter, parts["query"].split("&"))) if parts["query"] else ""
+    return (parts["origin"] or "") + _SEGMENT.sub(replace_in_segment, parts["path"]) + parts["mark"] + query
 
 
 def _split(url: str) -> re.Match[str]:

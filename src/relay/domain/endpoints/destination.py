@@ -49,27 +49,32 @@ class Destination:
     credentials: dict[str, CredentialValues] = field(default_factory=dict)
     # The tenant's organization, if the tenant is a customer.
     organization: str | None = None
-    # Whether requests may reach only public addresses, and which of the endpoint's credentials a customer set.
+    # Whether requests may reach only public addresses.
     public_only: bool = False
+    # The names of the credentials that a customer set. The others are its organization's.
     portal_fields: tuple[str, ...] = ()
+    # The ID that the endpoint had in Svix, if it was imported.
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None
-    # The most concurrent requests while the receiver fails, so that new events still get a first attempt.
+    # The concurrency limit while the receiver is failing. It leaves room for the first attempts of new events.
     failing_limit: int = 1
     # The same, for a vendor's events.
     vendor_failing_limit: int = 1
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
-    # If the endpoint's source is a vendor's: the period in which events under that name came from the vendor. This
-    # identifies those that were stored without a vendor's mark.
+    # Release 0.3.0 did not record whether an event came from a vendor. If the endpoint's source is a vendor's, such an
+    # event counts as the vendor's if it arrived in this period.
     unmarked_period: UnmarkedPeriod | None = None
-    # Set if the endpoint has `sign_as_vendor`. It can change without a new revision.
+    # The source whose vendor's signature the requests get, if the endpoint has `sign_as_vendor`. It can change without
+    # a new revision.
     vendor: SigningSource | None = None
-    # False for a handler that 0.4.0 created. Its URL may be signed, or be compared as a whole.
+    # Whether the query string of the vendor's request is added to `url`. It is not for a handler that release 0.4.0
+    # created, because that handler may verify or compare its whole URL.
     gets_vendor_query: bool = True
-    # False after an edit by an earlier release, which may have given a handler a secret of its own.
+    # Whether Relay has checked the endpoint's link to its source since an earlier release last edited the endpoint.
+    # Until then, a handler's `secret` may be its own, so Relay does not replace it with the source's.
     is_link_checked: bool = True
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None
@@ -80,6 +85,7 @@ class Destination:
     event_id_header: str | None = None
     event_type_header: str | None = None
     user_agent: str | None = None
+    # The name of the only source whose events the endpoint gets, if it has one.
     source: str | None = None
-    # Set for a vendor's endpoint. It replaces `retry` for the endpoint's own test events.
+    # The retry policy for test events that are sent directly to the endpoint. It is set only if `source` is a vendor's.
     test_retry: RetryPolicy | None = None

@@ -19,7 +19,7 @@ from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWanted
-from relay.services.dead_letters.service import listing_of, store_filter
+from relay.services.dead_letters.service import paginator_for, store_filter
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import Idempotent
 from relay.services.parsing import invalid_field, not_found
@@ -155,7 +155,7 @@ async def _run_bulk(
     ctx: Context, selection: DeadLettersWanted, key: RequestKey | None, *, discard: bool
 ) -> Idempotent[DeadLettersCounted]:
     matching = store_filter(selection)
-    listing = listing_of("dead letters, the oldest first", matching)
+    listing = paginator_for("dead letters, the oldest first", matching)
     after = None if selection.cursor is None else listing.read_cursor(selection.cursor)
 
     async def work(redrive: RedriveTransaction) -> DeadLettersCounted:

@@ -40,17 +40,17 @@ _NAMED = 255
 @query(portal=True)
 async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetterPage:
     matching = store_filter(params)
-    listing = listing_of("dead letters", matching)
-    before = DEAD_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paginator_for("dead letters", matching)
+    before = DEAD_NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     tenant = await ctx.resolve_tenants(params.tenant)
-    if isinstance(tenant, str):
+    if isinstance(tenant, str):  # One tenant, as opposed to all that the caller can reach.
         async with known_consumer(ctx, params.consumer, tenant):
             page = await ctx.deps.dead_letters.list(tenant, matching, before=before, limit=params.limit)
     else:
         page = await ctx.deps.dead_letters.list_all(tenant, matching, before=before, limit=params.limit)
     return DeadLetterPage(
         data=[_shown(letter) for letter in page.items],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        next_cursor=None if page.next is None else paginator.write_cursor(page.next),
     )
 
 
@@ -80,7 +80,7 @@ def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilte
     )
 
 
-def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
+def paginator_for(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
     """Return a paginator whose cursors are valid only for this list and filter."""
     receipt = None if matching.receipt is None else str(matching.receipt)
     times = isoformat(matching.since), isoformat(matching.until)

@@ -3,13 +3,16 @@
 The store counts the endpoints in groups that have the same transport and options. A group `is_own` if it belongs to the
 organization itself, not to its customers. `is_complete` is false if the count stopped at `MAX_COUNTED`.
 
+`CUSTOMER_FIELDS` are the signature and its format, for which a customer can have its own defaults. Vendors' handlers
+inherit neither those nor `channels`, and have separate defaults for `HANDLER_FIELDS`.
+
 To pin an endpoint is to give it `channels`, which select a version of the payloads.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
@@ -50,6 +53,9 @@ class _Change(NamedTuple):
     old: dict[str, Any]
     new: dict[str, Any]
 
+    def sets_any(self, names: Iterable[str]) -> bool:
+        return any(name in self.new for name in names)
+
 
 async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantConfig) -> list[str]:
     """Describe the endpoints that have a default which `changed` replaces. Call this outside any transaction.
@@ -58,13 +64,14 @@ async def old_default_warnings(ctx: Context, tenant: TenantRow, changed: TenantC
     """
     retry_warnings = warn_of_defaults(ctx, tenant.config, changed)
     channel_warnings = await missing_channel_warnings(ctx, tenant, changed)
-    counts = await _count_endpoints(ctx, tenant, changed, has_retry_warning=bool(retry_warnings))
-    return retry_warnings + channel_warnings + counts
+    endpoint_warnings = await _endpoint_warnings(ctx, tenant, changed, has_retry_warning=bool(retry_warnings))
+    return retry_warnings + channel_warnings + endpoint_warnings
 
 
-async def _count_endpoints(
+async def _endpoint_warnings(
     ctx: Context, tenant: TenantRow, changed: TenantConfig, *, has_retry_warning: bool
 ) -> list[str]:
+    """Return warnings that say how many endpoints keep each old default, and how to update them."""
     if not (tenant.config.kind is changed.kind is TenantKind.ORGANIZATION):
         return []
     changes = list(_changes(ctx.deps, defaults_of(ctx.deps, tenant.config), defaults_of(ctx.deps, changed)))
@@ -77,7 +84,7 @@ async def _count_endpoints(
         return ["Existing endpoints keep the old defaults. Relay could not count them: the database is unavailable."]
     warnings: list[str] = []
     for change in changes:
-        is_warned = has_retry_warning and not change.new.keys().isdisjoint(RETRY_FIELDS)
+        is_warned = has_retry_warning and change.sets_any(RETRY_FIELDS)
         lead = _DESPITE_WARNING if is_warned else "To apply the new default, run"
         warnings += _describe(tenant.id, change, groups, lead, is_complete=is_complete)
     return warnings
@@ -127,22 +134,27 @@ def _describe(
     names = ", ".join(f"`{name}`" for name in change.new)
     at_least = "" if is_complete else "At least "
     matching = [group for group in groups if matches(group.options, conditions.items())]
-    if change.old.get("channels"):  # One command would send every receiver a version that it does not expect.
+    if change.old.get("channels"):
+        # Suggest no command. It would move every receiver to a payload version that it does not expect.
         count = sum(group.endpoints for group in matching if not group.is_own)
         if count:
             yield f"{at_least}{_have(count, 'of your customers')} {_OLD_CHANNELS}"
         return
 
-    handlers_differ = not change.new.keys().isdisjoint((*HANDLER_FIELDS, *CUSTOMER_FIELDS, "channels"))
+    is_pinning = "channels" in change.new
+    handlers_differ = is_pinning or change.sets_any(HANDLER_FIELDS) or change.sets_any(CUSTOMER_FIELDS)
     may_match_handlers = not is_complete or any(group.options["source"] for group in matching)
     if handlers_differ and may_match_handlers:
-        conditions["source"] = None
+        # Every handler has a `source`, so leave out the endpoints that have one.
         matching = [group for group in matching if not group.options["source"]]
+        # A command that pins skips handlers by itself, and must still reach the endpoints of an application's source.
+        if not is_pinning:
+            conditions["source"] = None
+
     caveats = "" if is_complete else "Relay counted only some endpoints. "
-    if not change.new.keys().isdisjoint(CUSTOMER_FIELDS):
+    if change.sets_any(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
-    if "channels" in change.new:
-        conditions.pop("source", None)  # An endpoint for an application's source needs the pin too.
+    if is_pinning:
         caveats += _BEFORE_PINNING
 
     customers = [group for group in matching if not group.is_own]
@@ -160,12 +172,15 @@ def _describe(
 def _count_by_transport(
     groups: Sequence[EndpointGroup], change: _Change, *, is_complete: bool
 ) -> dict[str | None, int]:
-    """Count the endpoints that would inherit the change. The only key is None if one command can update them all."""
+    """Count the endpoints that would inherit the change, by transport.
+
+    If all of them would, the command needs no condition on `transport`, and the total is returned under the key None.
+    """
     counts: Counter[str] = Counter()
     for group in groups:
         counts[group.transport] += group.endpoints
     if not is_complete:
-        counts.setdefault("http", 0)
+        counts.setdefault("http", 0)  # The endpoints that were not counted may include HTTP ones.
     inheriting = sorted(transport for transport in counts if _inherits(transport, change))
     if is_complete and inheriting and len(inheriting) == len(counts):
         return {None: counts.total()}

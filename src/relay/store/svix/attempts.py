@@ -1,11 +1,11 @@
 """List attempts by message or endpoint for the Svix-compatible API, and erase their responses. A message is an event.
 
-Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's list therefore goes through
-time in batches, and finds the attempts through their deliveries.
+Attempts have no index by endpoint, because every delivery would pay for it. To list an endpoint's attempts, Relay goes
+through time in batches. For each batch's period, it finds the deliveries that may have an attempt in that period, and
+reads their attempts. IDs are UUIDv7, so a range of IDs is also a period. There are two kinds of deliveries:
 
-A regular delivery succeeded at its first attempt, soon after its event, so the time in its ID tells when it was
-attempted. All other attempted deliveries are irregular. A batch reads the deliveries of its period's events, and the
-irregular ones that may also have an attempt in that period. See irregular_deliveries.sql.
+- A regular delivery succeeded at its first attempt, soon after its event. It is found by the time in its ID.
+- An irregular delivery failed, was retried or was sent late. See irregular_deliveries.sql for how it is found.
 """
 
 from __future__ import annotations
@@ -25,12 +25,13 @@ from relay.store.db.paging import Page, scan_page
 from relay.store.svix.messages import Selection, receipts_if_few
 
 WINDOWS = (200, 1_000, 5_000, 20_000)
-"""Approximate number of deliveries in each successive batch that is examined to fill one page."""
+"""The sizes of the successive batches that are read to fill one page. A "window" is about this many deliveries."""
 
 ERASED_RESPONSE = "EXPUNGED"
 
 _MARGIN = timedelta(minutes=2)
-"""The time within which an attempt follows its claim, or its regular delivery's ID. Later attempts are irregular."""
+"""How far beyond a batch's period to search for deliveries, because an attempt comes a little after its delivery was
+created and claimed. A delivery with a longer gap is irregular."""
 
 _MILLISECOND = timedelta(milliseconds=1)
 _LAST_MS = 1 << 47  # An ID can hold a later time than `datetime` can.
@@ -47,6 +48,11 @@ class AttemptFilter:
     endpoint: UUID | None = None
     is_success: bool | None = None
     status_class: int | None = None
+
+    @property
+    def allows_successes(self) -> bool:
+        """Whether successful attempts can match. If not, regular deliveries need not be read."""
+        return self.is_success is not False
 
 
 class Attempt(NamedTuple):
@@ -81,6 +87,8 @@ class AttemptStore:
         self._windows = windows
 
     async def list(self, tenant: str, selection: Selection, wanted: AttemptFilter) -> Page[Attempt, UUID]:
+        """Return a page of attempts. `selection` has the range of IDs, the order, the limit and the event filters."""
+        # If only a few known events can match, one query reads their attempts. None means that batches are needed.
         receipts: Sequence[UUID] | None
         if wanted.receipt is None:
             receipts = await receipts_if_few(self._database, tenant, selection.types)
@@ -89,6 +97,7 @@ class AttemptStore:
         found: dict[UUID, Attempt] = {}
 
         async def scan(cursor: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+            """Read the batch that starts at `cursor`. Return its end (None for the last batch) and its attempt IDs."""
             batch = replace(selection, low=cursor) if selection.is_ascending else replace(selection, high=cursor)
             end = await self._end_of_batch(batch, wanted, window) if receipts is None else None
             if end is not None:
@@ -101,9 +110,14 @@ class AttemptStore:
         page = await scan_page(scan, start, selection.limit, self._windows)
         return Page(tuple(found[attempt_id] for attempt_id in page.items), page.next)
 
-    async def _end_of_batch(self, rest: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
-        """Return an ID that no attempt has, about `window` deliveries into `rest`. Return None if it has fewer."""
-        since, until = _time_of(rest.low) + _MILLISECOND, _time_of(rest.high) - _MILLISECOND
+    async def _end_of_batch(self, remaining: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
+        """Return the ID at which to end a batch of about `window` deliveries, or None if fewer remain.
+
+        A batch excludes both of its bounds, so its end must not be an attempt's ID. The end is therefore the lowest
+        possible ID of a millisecond.
+        """
+        # Leave out the first and last millisecond, so that the end is strictly inside the remaining range.
+        since, until = _time_of(remaining.low) + _MILLISECOND, _time_of(remaining.high) - _MILLISECOND
         (row,) = await self._database.fetch(
             "end_of_attempt_batch",
             endpoint=wanted.endpoint,
@@ -111,12 +125,15 @@ class AttemptStore:
             high_id=ids.first_at(until),
             since=since,
             until=until,
-            is_ascending=rest.is_ascending,
+            is_ascending=remaining.is_ascending,
             window=window,
-            with_regular=wanted.is_success is not False,
+            with_regular=wanted.allows_successes,
         )
-        ends = [ids.first_at(at) for at in (*row["times"], *map(_time_of, row["ids"]))]
-        return min(ends, default=None) if rest.is_ascending else max(ends, default=None)
+        # The query returns the point at which each kind of delivery fills the window, as a time or as a delivery's ID.
+        # The batch ends at the nearest one.
+        end_times = [*row["times"], *map(_time_of, row["ids"])]
+        ends = [ids.first_at(end_time) for end_time in end_times]
+        return min(ends, default=None) if remaining.is_ascending else max(ends, default=None)
 
     async def _read(
         self, tenant: str, batch: Selection, wanted: AttemptFilter, receipts: Sequence[UUID] | None
@@ -141,7 +158,7 @@ class AttemptStore:
             claimed_since=since - _MARGIN,
             first_delivery=ids.first_at(since - _MARGIN),
             last_delivery=ids.first_at(until + _MARGIN),
-            with_regular=wanted.is_success is not False,
+            with_regular=wanted.allows_successes,
             into=Attempt,
         )
 

@@ -107,10 +107,8 @@ def _load(plan: QuorumPlan, quorum: int) -> LoadSpec:
 
 async def _measure_baseline(plan: QuorumPlan, env: BenchEnvironment) -> QuorumBaseline:
     await env.migrate()
-    arguments = (
-        *("--rate", str(plan.rate), "--number", str(int(plan.rate * plan.seconds))),
-        *("--quorum", str(QUORUM)),
-    )
+    commit_count = int(plan.rate * plan.seconds)
+    arguments = ("--rate", str(plan.rate), "--number", str(commit_count), "--quorum", str(QUORUM))
     with child_process(
         "relay.extras.loadtest.scenarios.quorum_floor", *arguments, environ={"DATABASE_URL": env.dsn}
     ) as running:
@@ -137,17 +135,17 @@ def text(report: QuorumReport) -> str:
         # The barrier is a second commit that waits for the standbys. See `quorum_floor`.
         latency_row("barrier", floor.barrier_ms),
         latency_row("confirmation", floor.proof_ms),
-        *(_outcome(steady) for steady in (alone, quorum)),
-        *(
-            (
-                f"ingest latency with {QUORUM} servers, relative to {name}: p50 {ratios[key]['p50']}, p99 "
-                f"{ratios[key]['p99']}"
-            )
-            for name, key in (("1 server", "to_one_machine"), ("the baseline", "to_floor"))
-        ),
+        _outcome(alone),
+        _outcome(quorum),
+        _comparison("1 server", ratios["to_one_machine"]),
+        _comparison("the baseline", ratios["to_floor"]),
         _verdict(report),
     ]
     return "\n".join(lines)
+
+
+def _comparison(reference: str, ratios: dict[str, float]) -> str:
+    return f"ingest latency with {QUORUM} servers, relative to {reference}: p50 {ratios['p50']}, p99 {ratios['p99']}"
 
 
 def _outcome(steady: SteadyResult) -> str:

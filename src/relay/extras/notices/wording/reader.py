@@ -73,7 +73,8 @@ class Reader:
         """Return the uid if chats and mail programs show it unchanged. An escaped one would select no customer."""
         if uid is None or self.is_customer or _MARKUP.search(uid) or len(shlex.quote(uid)) > _MAX_NAME_LENGTH:
             return None
-        return uid if self.name(uid, by_customer=True) == f'"{uid}"' else None
+        needs_no_escapes = self.name(uid, by_customer=True) == f'"{uid}"'
+        return uid if needs_no_escapes else None
 
     def notice(self, kind: Kind, headline: str, *paragraphs: str, url: str | None) -> Notice:
         if self.is_customer:
@@ -83,9 +84,9 @@ class Reader:
     def email(self, notice: Notice) -> Email:
         reason = f"{self.sender} sent you this email about the webhooks of {one_line(self.tenant_name)}."
         ending = reason if self.is_customer else notice.url
-        return Email(
-            self.sender, notice.text.partition("\n")[0], "\n\n".join(filter(None, (notice.text, ending))) + "\n"
-        )
+        subject = notice.text.partition("\n")[0]
+        body = "\n\n".join(filter(None, (notice.text, ending)))
+        return Email(self.sender, subject, f"{body}\n")
 
 
 def one_line(name: str) -> str:
