@@ -73,7 +73,11 @@ where case
     when not convert_to(s.escaped, 'SQL_ASCII') like any ($like_patterns::bytea[]) and not (
         -- From the cheapest test: an escape below 256, below 128, and of one of the codes. The cast keeps two digits.
         strpos(s.escaped, '\u00') > 0
-        and '8' > any ((string_to_array(s.escaped, '\u00'))[2:])
+        and '8' > any ((string_to_array(
+            -- Go escapes every `&`, `<` and `>`. Those escapes matter only if the text has such a character.
+            case when $ascii_codes::varchar[] && '{26,3c,3e}' then s.escaped
+                 else replace(replace(replace(s.escaped, '\u0026', ''), '\u003c', ''), '\u003e', '') end,
+            '\u00'))[2:])
         and string_to_array(s.escaped, '\u00')::varchar(2)[] && $ascii_codes::varchar[]
     ) then false
     when cardinality($letter_patterns::bytea[]) > 0
