@@ -41,8 +41,6 @@ nav:
       - operations/deployment.md
   - Publishing:
       - guides/vendor-webhooks.md
-      - guides/github-catch-up.md
-      - guides/handler-behind-nat.md
       - guides/python-client.md
       - guides/typescript-client.md
       - guides/any-language.md

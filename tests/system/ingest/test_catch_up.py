@@ -27,7 +27,7 @@ from tests.system.ingest.test_vendor_events import DEADLINE, add_endpoint, clien
 
 __all__ = ["client", "running"]
 
-COMMAND = block("docs/guides/github-catch-up.md", "relay sources catch-up").text.strip()
+COMMAND = block("docs/guides/vendor-webhooks.md", "relay sources catch-up").text.strip()
 AFTER_RESTORE = block("docs/operations/backup.md", "relay sources catch-up").text
 FOR_ORG = "relay sources catch-up code --org acme --token-file github-token"
 FOR_APP = f"relay sources catch-up code --app-id {APP_ID} --key-file app.pem"

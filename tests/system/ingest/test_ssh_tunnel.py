@@ -14,7 +14,7 @@ from tests.support.tools import downloaded, find_program
 from tests.support.vendor_requests import signed_request, source_fields, vendor_secret
 from tests.system.ingest.test_vendor_events import DEADLINE, header, new_key
 
-PAGE = "docs/guides/handler-behind-nat.md"
+PAGE = "docs/guides/vendor-webhooks.md"
 
 
 @pytest.fixture
@@ -64,7 +64,7 @@ async def test_events_wait_for_the_tunnel_and_arrive_once(installation, receiver
     ports = {"9300": str(free_port()), "3000": str(receiver.port), "/github": "/ok"}
     setting, unit, command = (
         re.sub("|".join(ports), lambda found: ports[found[0]], block(PAGE, prefix).text.strip())
-        for prefix in ("RELAY_EGRESS", "ExecStart", "relay sources")
+        for prefix in ("RELAY_EGRESS", "ExecStart", "relay sources update code")
     )
     installation.environment |= dict([setting.split("=")]) | {
         "RELAY_ALLOW_PRIVATE_ENDPOINTS": "false",
