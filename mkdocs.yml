@@ -71,7 +71,6 @@ nav:
   - Administration:
       - guides/authentication.md
       - guides/console.md
-      - guides/single-sign-on.md
       - guides/config-in-git.md
       - guides/change-a-payload.md
       - guides/export.md
