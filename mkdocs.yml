@@ -65,7 +65,6 @@ nav:
   - Serving customers:
       - guides/customers.md
       - guides/portal.md
-      - guides/tenant-settings.md
       - guides/replace-your-sender.md
       - guides/migrating-from-svix.md
   - Administration:

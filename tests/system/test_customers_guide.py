@@ -1,4 +1,4 @@
-"""Run the commands in docs/guides/customers.md and docs/guides/tenant-settings.md against a real Relay."""
+"""Run the commands in docs/guides/customers.md against a real Relay."""
 
 from __future__ import annotations
 

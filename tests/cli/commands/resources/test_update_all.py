@@ -20,7 +20,7 @@ from tests.support.installation import Installation
 
 URL = "http://127.0.0.1:9/hook"
 ALL = "endpoints update --all"
-GUIDE = "docs/guides/tenant-settings.md"
+GUIDE = "docs/guides/customers.md"
 
 
 @pytest.fixture(scope="module")
