@@ -106,7 +106,6 @@ nav:
       - reference/signature-formats.md
       - reference/ingest.md
       - reference/clients.md
-      - reference/forwarders.md
       - reference/delivery.md
       - reference/destinations.md
       - reference/scripts.md
