@@ -2,8 +2,8 @@
 
 Untrusted text is escaped and never interpreted as markup. Terminals without color or UTF-8 show the same words. IDs,
 URLs, names and times are never split across lines, so that users can copy them. A list that is too wide keeps one row
-per item by shortening and omitting columns, but never shortens an ID. An ID that a name can replace is omitted
-before a name, URL or state is shortened.
+per item by shortening and omitting columns, but never shortens an ID that Relay generated. An ID that a name can
+replace is omitted before a name, URL or state is shortened.
 """
 
 from __future__ import annotations
