@@ -61,7 +61,6 @@ nav:
       - guides/failing-endpoints.md
       - guides/operational-events.md
       - guides/notices.md
-      - guides/email.md
   - Serving customers:
       - guides/customers.md
       - guides/portal.md
@@ -72,7 +71,6 @@ nav:
       - guides/console.md
       - guides/config-in-git.md
       - guides/change-a-payload.md
-      - guides/export.md
       - guides/erasure.md
   - Operations:
       - operations/separate-services.md
@@ -106,9 +104,7 @@ nav:
       - reference/signature-formats.md
       - reference/ingest.md
       - reference/clients.md
-      - reference/delivery.md
       - reference/destinations.md
-      - reference/scripts.md
       - reference/access.md
       - reference/svix.md
       - reference/limits.md

@@ -74,7 +74,7 @@ def test_runbook_annotations_and_links_lead_to_sections_of_the_written_runbooks(
 @pytest.mark.parametrize(
     ("name", "text", "cited"),
     [
-        ("error.py", 'raise Error(f"{cause}. See docs/guides/email.md.")', ["docs/guides/email.md"]),
+        ("error.py", 'raise Error(f"{cause}. See docs/guides/notices.md.")', ["docs/guides/notices.md"]),
         ("module.py", '"""See docs/internals/sql.md."""\nASSETS = "/docs/static"  # See docs/internals/sql.md.', []),
         ("page.html", "{# See docs/internals/sql.md. #}<p>Run examples/receiver.py.</p>", ["examples/receiver.py"]),
         ("function.sql", "raise exception 'See README.md'; -- See docs/internals/sql.md.", ["README.md"]),

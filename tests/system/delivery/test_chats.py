@@ -147,7 +147,7 @@ async def test_discord_template_escapes_markdown_but_not_urls(harness):
 
 
 async def test_guides_script_formats_money_and_time(harness):
-    code = block("docs/reference/scripts.md", "function handler(webhook) { // For a German reader").text
+    code = block("docs/guides/transformations.md", "function handler(webhook) { // For a German reader").text
     path = f"/v1/endpoints/{harness.create('slack://T1/B80', WEBHOOK_TOKEN, 'german', 'german')['id']}"
     payload = {"total_price": "1234.50", "created_at": "2026-10-24T20:30:00-04:00"}
     sample = {"transformation": {"code": code}, "type": "german", "payload": payload}

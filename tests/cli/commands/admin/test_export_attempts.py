@@ -20,7 +20,8 @@ def test_exports_to_a_file_and_to_stdout(shell, tmp_path, monkeypatch):
         shell.run_json("endpoints", "add", receiver.url("/ok"), "--name", "exported", "--type", "exported")
         receipt = shell.run_json("send", "exported")["receipt_id"]
         shell.run("receipt", receipt, "--watch")
-    documented = block("docs/guides/export.md", "relay admin export-attempts").text.replace("ledger", "exported")
+    page = "docs/guides/troubleshooting-deliveries.md"
+    documented = block(page, "relay admin export-attempts").text.replace("ledger", "exported")
     assert shell.run(*documented.split()[1:]).returncode == 0
     file = tmp_path / "attempts.csv"
     assert [row["receipt_id"] for row in csv.DictReader(file.read_text().splitlines())] == [receipt]
