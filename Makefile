@@ -293,9 +293,10 @@ $(DOCS_VENV)/.installed: requirements/docs.lock
 	$(DOCS_VENV)/bin/python $(INSTALL_LOCKS) requirements/docs.lock
 	@touch $@
 
+# `python -m` lets Zensical import scripts/docs/source_links.py.
 .PHONY: docs
 docs: $(DOCS_VENV)/.installed  ## Build the manual as a searchable site in build/site; a broken link fails the build
-	@$(DOCS_VENV)/bin/mkdocs build --strict
+	@$(DOCS_VENV)/bin/python -m zensical build --strict --clean
 
 # `make dist HELM=helm` uses your own Helm. Otherwise micromamba downloads one.
 HELM ?= .tools/helm/bin/helm
@@ -352,5 +353,5 @@ check-platforms: $(RUNTIME)  ## Check that every dependency has a wheel on each 
 .PHONY: clean
 clean:  ## Remove build output and tools, but no data
 	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) $(AUDIT_VENV) .tools build dist src/*.egg-info \
-		.mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis .coverage htmlcov
+		.cache .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis .coverage htmlcov
 	find src clients examples tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -1,3 +1,4 @@
+# `make docs` builds the manual with Zensical, which reads this file.
 site_name: Relay
 site_dir: build/site
 
@@ -8,13 +9,10 @@ theme:
 
 validation:
   anchors: warn
-  omitted_files: warn
-  unrecognized_links: warn
-
-hooks:
-  - scripts/docs/source_links.py
+  not_found: warn
 
 markdown_extensions:
+  - scripts.docs.source_links:SourceLinks
   - toc: { permalink: true }
   - pymdownx.highlight
   - pymdownx.superfences:

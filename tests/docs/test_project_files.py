@@ -82,6 +82,14 @@ def test_document_links_resolve(document: Path) -> None:
     assert _broken_links(document) == []
 
 
+def test_site_navigation_lists_exactly_the_manuals_pages() -> None:
+    listed = re.findall(r"(?m)^(?: +- |not_in_nav: /)(\S+\.md)$", (ROOT / "mkdocs.yml").read_text())
+    manual = ROOT / "docs"
+    pages = [str(path.relative_to(manual)) for path in DOCUMENTS if path.is_relative_to(manual)]
+
+    assert sorted(listed) == sorted(pages)
+
+
 def test_every_image_is_used() -> None:
     view = {(path.parent / target).resolve() for path in DOCUMENTS for target in LINK.findall(path.read_text())}
     assert {path.resolve() for path in (ROOT / "docs" / "images").iterdir()} <= view
