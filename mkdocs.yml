@@ -112,31 +112,12 @@ nav:
       - internals/architecture.md
       - internals/code-map.md
       - internals/processes.md
-      - internals/shared-resources.md
       - internals/database.md
-      - internals/states.md
       - internals/sql.md
       - internals/migrations.md
   - Decisions:
-      - decisions/index.md
-      - decisions/authentication.md
-      - decisions/broker.md
-      - decisions/chat-transports.md
-      - decisions/upgrade-fence.md
-      - decisions/console.md
-      - decisions/customers.md
+      - decisions/queue.md
+      - decisions/delivery.md
+      - decisions/security.md
+      - decisions/processes.md
       - decisions/dependencies.md
-      - decisions/embedded-postgresql.md
-      - decisions/fair-dispatch.md
-      - decisions/flow-control.md
-      - decisions/load-testing.md
-      - decisions/ordering.md
-      - decisions/outbound-http.md
-      - decisions/pooling-and-sharding.md
-      - decisions/postgresql-queue.md
-      - decisions/processes-and-telemetry.md
-      - decisions/quorum.md
-      - decisions/retention.md
-      - decisions/schema-validation.md
-      - decisions/script-sandbox.md
-      - decisions/signals.md

@@ -83,10 +83,10 @@ ENDPOINT_OPTIONS = GeneratedSection(
 )
 LIMITS = GeneratedSection(DOCS / "reference/limits.md", "limits", limits_page.reference)
 DELIVERY_STATES = GeneratedSection(
-    DOCS / "internals/states.md", "delivery", lambda: diagrams.code_block(diagrams.delivery_diagram())
+    DOCS / "internals/database.md", "delivery", lambda: diagrams.code_block(diagrams.delivery_diagram())
 )
 BREAKER_STATES = GeneratedSection(
-    DOCS / "internals/states.md", "breaker", lambda: diagrams.code_block(diagrams.breaker_diagram())
+    DOCS / "internals/database.md", "breaker", lambda: diagrams.code_block(diagrams.breaker_diagram())
 )
 SECTIONS = (
     SETTINGS,

@@ -53,6 +53,13 @@ def test_every_package_is_a_required_layer() -> None:
     assert {item for item in entries if not item.startswith("(")} == packages()
 
 
+def test_glossary_names_existing_files() -> None:
+    section = CODE_MAP.read_text(encoding="utf-8").split("## Glossary\n")[1]
+    paths = re.findall(r"`([\w/]+\.(?:py|sql))`", section)
+    assert paths
+    assert [path for path in paths if not (SOURCE / path).exists()] == []
+
+
 def test_feature_map_names_existing_paths() -> None:
     section = CODE_MAP.read_text().split("## Features\n")[1].split("\n#")[0]
     paths = set(re.findall(r"`([\w/.]+)`", section)) - {"src/relay"}
