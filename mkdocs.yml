@@ -19,7 +19,12 @@ markdown_extensions:
       custom_fences:
         - { name: mermaid, class: mermaid }
 
-not_in_nav: /tutorial.md
+# Messages of earlier releases cite these pages, which only point to the new ones.
+not_in_nav: |
+  /credentials.md
+  /guides/email.md
+  /retention.md
+  /tutorial.md
 
 nav:
   - index.md

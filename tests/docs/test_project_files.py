@@ -83,7 +83,7 @@ def test_document_links_resolve(document: Path) -> None:
 
 
 def test_site_navigation_lists_exactly_the_manuals_pages() -> None:
-    listed = re.findall(r"(?m)^(?: +- |not_in_nav: /)(\S+\.md)$", (ROOT / "mkdocs.yml").read_text())
+    listed = re.findall(r"(?m)^ +(?:- |/)(\S+\.md)$", (ROOT / "mkdocs.yml").read_text())
     manual = ROOT / "docs"
     pages = [str(path.relative_to(manual)) for path in DOCUMENTS if path.is_relative_to(manual)]
 
