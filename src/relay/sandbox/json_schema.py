@@ -115,8 +115,10 @@ def compile_with_complex_patterns(schema: object) -> CompiledSchema:
         if (reduced := _without_unused_conditions(schema)) != schema:
             with suppress(SchemaCompileError):
                 return _compile_for_backtracking(reduced)
-        reason = explain_refusal(_as_written(refused.pattern, schema), _compiles)
-        raise SchemaCompileError(FieldError(refused.error.pointer, _truncate(reason))) from None
+        written = _as_written(refused.pattern, schema)
+        # A key of `patternProperties` is part of the pointer, which must lead into the user's own schema.
+        location = refused.error.pointer.replace(pointer(refused.pattern), pointer(written))
+        raise SchemaCompileError(FieldError(location, _truncate(explain_refusal(written, _compiles)))) from None
 
 
 def _as_written(refused_pattern: str, schema: object) -> str:
