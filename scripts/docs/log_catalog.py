@@ -253,7 +253,7 @@ def event_fields(kind: type[t.TelemetryEvent]) -> set[str]:
     names = {column.name for column in fields(kind)}
     if "endpoint" in names:
         names |= {"consumer", "tenant", "endpoint_id"}
-    return names - {"trace", "endpoint"}
+    return names - {"trace", "suggested_options", "endpoint"}
 
 
 def reference() -> str:

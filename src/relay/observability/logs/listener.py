@@ -36,8 +36,8 @@ REPEAT_LOG_SECONDS = 60.0
 LOOP_RESUMED = ("loop_resumed", "A background loop resumed after being blocked by a lock or a database outage.")
 """The name and the description of a log event that no telemetry event declares."""
 
-_TRACE_FIELD = "trace"
-"""The name of the field that holds a telemetry event's tracing data. The field is omitted from logs."""
+_UNLOGGED_FIELDS = ("trace", "suggested_options")
+"""The fields of telemetry events that logs omit: tracing data, and options that the logged `command` already shows."""
 
 MAX_LIST_ITEMS = 20
 """Lists in a log line are truncated to this length. The `count` field has the full number."""
@@ -98,7 +98,7 @@ class _LogListener:
 
     def _log(self, level: int, event: t.TelemetryEvent) -> None:
         values: dict[str, object] = {
-            column.name: getattr(event, column.name) for column in fields(event) if column.name != _TRACE_FIELD
+            column.name: getattr(event, column.name) for column in fields(event) if column.name not in _UNLOGGED_FIELDS
         }
         if "endpoint" in values:
             endpoint = values.pop("endpoint")
