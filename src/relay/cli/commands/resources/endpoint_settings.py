@@ -91,7 +91,7 @@ def create(
         raise click.UsageError("Give either one URL or --pull.")
     body = read_body({**given, "url": url_option if url is None else url}, streams)
     if pull:
-        body["transport"] = "pull"
+        body |= {"transport": "pull"}
     created: EndpointCreated = relay.call("POST", ENDPOINTS, body=body)
     streams.mark_done(
         f"endpoint {created['id']} was created (to get a new secret, run `relay endpoints rotate-secret`)"
