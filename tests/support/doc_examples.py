@@ -145,7 +145,7 @@ class ExampleEnvironment:
         )
         # This Relay has no mail server.
         yield r"(?:(?<=notices add )|(?<=notices remove ))oncall@example\.com", f"{self.receiver}/ok?oncall"
-        yield rf"(?<=--forward-to ){FOREIGN_URL}", f"{self.receiver}/ok"
+        yield rf"(?:(?<=--forward-to )|(?<=update ledger --url )){FOREIGN_URL}", f"{self.receiver}/ok"
         yield rf"(?<=--frame-ancestor ){FOREIGN_URL}", self.receiver
         yield r"http://127\.0\.0\.1:8080", self.api
         yield r"http://127\.0\.0\.1:9091", self.metrics.removesuffix("/metrics")
