@@ -75,7 +75,8 @@ where case
         strpos(s.escaped, '\u00') > 0
         and '8' > any ((string_to_array(
             -- Go escapes every `&`, `<` and `>`. Those escapes matter only if the text has such a character.
-            case when $ascii_codes::varchar[] && '{26,3c,3e}' then s.escaped
+            case when strpos(s.escaped, '\u003') + strpos(s.escaped, '\u002') = 0
+                      or (select $ascii_codes::varchar[] && '{26,3c,3e}') then s.escaped
                  else replace(replace(replace(s.escaped, '\u0026', ''), '\u003c', ''), '\u003e', '') end,
             '\u00'))[2:])
         and string_to_array(s.escaped, '\u00')::varchar(2)[] && $ascii_codes::varchar[]
