@@ -2,7 +2,7 @@
 
 The claimer leases due deliveries, the executor sends them, and the recorder writes their outcomes. The sequencer makes
 each ordering key's next delivery due. To "announce" an endpoint is to report that it has new deliveries. A "scan"
-searches the whole queue for deliveries that nobody announced.
+searches the whole queue for deliveries that no gateway announced.
 
 The dispatcher tries to release all its leases before `run` returns.
 """

@@ -57,7 +57,7 @@ class Destination:
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None
-    # The concurrency limit while the receiver is failing. It leaves room for the first attempts of new events.
+    # The concurrency limit while the receiver is failing. It leaves slots for the first attempts of new events.
     failing_limit: int = 1
     # The same, for a vendor's events.
     vendor_failing_limit: int = 1

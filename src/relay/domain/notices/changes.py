@@ -1,7 +1,7 @@
 """Decide which notice a recipient gets next.
 
 Each check produces `Finding`s, which say whether a subject, such as an endpoint, has a `Problem` now. The recipient's
-`Memory` holds a `Report` for each problem that it has been told about. Notices are not queued: `review` derives the
+`Memory` holds a `Report` for each problem that was reported to it. Notices are not queued: `review` derives the
 next one from the difference between the two. A delayed notice is therefore never out of date, and only a reported
 problem gets a notice of its end.
 
@@ -110,7 +110,7 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The record of what a recipient has been told about one problem. `since` is None if 0.4.0 sent the notice."""
+    """The record of the notices about one problem to one recipient. `since` is None if 0.4.0 sent the notice."""
 
     kind: Kind
     since: datetime | None

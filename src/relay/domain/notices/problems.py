@@ -129,7 +129,7 @@ class Observer:
         for finding in self._check_subjects(tenant):
             if (problem := finding.problem) is None or not self.is_customer:
                 yield finding
-            else:  # A customer is not told of a changed cause, and gets a reminder only for further dead letters.
+            else:  # A customer gets no notice of a changed cause, and a reminder only for further dead letters.
                 problem = replace(problem, grew_at=problem.latest, cause=None, is_blocking=False, expires_at=None)
                 yield replace(finding, problem=problem)
 

@@ -134,7 +134,7 @@ class Database(StatementRunner):
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
         self.disk: DiskGuard | None = None
         """The guard of the embedded database's volume. Writes that can wait or be rejected consult it."""
-        # The server process IDs of the sessions that were told to omit attempt history because the disk is nearly full.
+        # The server process IDs of the sessions that are set to omit attempt history because the disk is nearly full.
         self._sessions_without_history: set[int] = set()
 
     @property

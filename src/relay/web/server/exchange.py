@@ -72,7 +72,7 @@ class Exchange:
         self._channel = channel
         self._disconnected = False
         self._is_input_ended = False  # Whether the client has shut down its sending side.
-        self._is_end_reported = False  # Whether `receive` has told the application so.
+        self._is_end_reported = False  # Whether `receive` has reported that to the application.
         self._body: bytes | bytearray = bytearray()  # The part of the body that `receive` has not returned yet.
         self._body_size = 0  # All the bytes of the body that have arrived.
         # The request's Content-Length: 0 if it has none, or None until it is needed.

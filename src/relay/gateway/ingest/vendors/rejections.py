@@ -4,7 +4,7 @@ Anyone can send such requests, so their cost is bounded. One task writes them on
 after another. The requests that wait for it share a bounded buffer.
 
 Each source can store only a limited number and size of rejections. Once it is full, new requests are only counted. One
-of them is still tried each second, in case the source has room again.
+of them is still tried each second, in case the source is no longer full.
 """
 
 from __future__ import annotations
@@ -120,7 +120,7 @@ class RejectionKeeper:
             await cancel_and_wait(self._writing)
 
     def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
-        """Return whether the source may have room for the request, so that a write is worth trying."""
+        """Return whether the source may have space for the request, so that a write is worth trying."""
         last_write = self._full_sources.get(source_id) or _FullSource(Usage(), recheck_at=0.0)
         now = self._runtime.monotonic()
         is_repeat = digest in last_write.usage.fingerprints
