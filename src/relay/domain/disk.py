@@ -1,7 +1,8 @@
 """Divide the embedded database's volume among events, WAL and a reserve. All sizes are in bytes.
 
 Only deliveries, crash recovery and pruning may use the reserve. It grows with the database, so a small database on a
-large shared disk that is nearly full keeps accepting events.
+large shared disk that is nearly full keeps accepting events. A "reserve file" occupies part of the reserve, so that
+other programs cannot take that space.
 """
 
 from __future__ import annotations
@@ -15,32 +16,35 @@ MAX_RESERVE = 512 * MIB
 MAX_RESERVE_FILE = 32 * MIB
 
 MIN_WAL, MAX_WAL = 32 * MIB, 3072 * MIB
-"""PostgreSQL needs two WAL segments, which have 16 MiB each in the oldest data directories."""
+"""The range of `max_wal_size`. PostgreSQL needs two WAL segments, of 16 MiB each in the oldest data directories."""
 
 MIN_RESERVE = 3 * MIN_WAL
-"""Each server's reserve without data: the reserve file, and WAL up to twice its limit on a nearly full volume."""
+"""The reserve of a server that has no data.
+
+It covers the reserve file, and the WAL of a nearly full volume, which can grow to twice its limit.
+"""
 
 DELIVERY_BYTES = 600
-"""The space that a pending delivery still needs, for the records of its wait and its attempt."""
+"""The space that a pending delivery still needs, to record its wait and its attempt."""
 
 OPERATIONAL_EVENT_WEIGHT = 5
 """An operational event, with one delivery and its attempt, gets the space of this many pending deliveries.
 
-Relay itself publishes such events, for example when an endpoint starts to fail.
-With short names it takes 2,340 bytes, measured in `tests/store/queue/test_full_disk.py`. The rest is for longer ones.
+Relay itself publishes such events, for example when an endpoint starts to fail. One with short names takes 2,340 bytes,
+as measured in `tests/store/queue/test_full_disk.py`. The remaining space allows for longer names.
 """
 
 CHANGE_SHARE = 0.5
 """Re-drives, recoveries and changes that add data need this share of the reserve to be free."""
 
 MAX_REPAIRS = 1000
-"""With less free space, each credential can still make this many repairs.
+"""The number of repairs that each credential can still make once less than `CHANGE_SHARE` of the reserve is free.
 
 A repair is a change that may be needed on a full disk. Each adds an audit entry, so their number is limited.
 """
 
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
-"""The alert RelayDiskLow has the same thresholds."""
+"""The thresholds of `DiskState.LOW`: the space and the days that are left. The alert RelayDiskLow has the same ones."""
 
 
 class DiskState(StrEnum):
@@ -55,8 +59,8 @@ class DiskState(StrEnum):
 class DiskSpace:
     """One measurement of the volume. `free` includes the reserve file. Each of the `servers` stores all data.
 
-    `data` is the size of one server's tables, or None if that is unknown. `pending_deliveries` includes the weight of
-    the operational events that they can cause.
+    `data` is the size of one server's tables, or None if that is unknown. `pending_deliveries` also counts each
+    operational event that the deliveries can cause, as `OPERATIONAL_EVENT_WEIGHT` deliveries.
     """
 
     total: int
@@ -78,7 +82,7 @@ class DiskSpace:
 
     @property
     def reserve_file(self) -> int:
-        """The part of the reserve that a file holds, so that other programs cannot take it."""
+        """The size of the reserve file."""
         return min(self.reserve // 3, MAX_RESERVE_FILE)
 
     @property
@@ -88,14 +92,16 @@ class DiskSpace:
 
     @property
     def is_nearly_full(self) -> bool:
-        """Whether to reclaim space that is expensive to reclaim, so that new events are not rejected."""
+        """Whether so little space is left that even expensive clean-up is worthwhile, to keep accepting events."""
         return self.available <= self.reserve
 
     @property
     def shortfall(self) -> int:
         """The space to add so that a full volume accepts events again. A larger volume has a larger reserve."""
+        missing_reserve = max(self.reserve - self.free, 0)
+        needed = missing_reserve + MIN_WAL * self.servers
         # The reserve can take a sixth of the added space, so ask for 6/5 of the need.
-        return (max(self.reserve - self.free, 0) + MIN_WAL * self.servers) * 6 // 5
+        return needed * 6 // 5
 
     @property
     def keeps_attempt_history(self) -> bool:
@@ -104,11 +110,14 @@ class DiskSpace:
 
     def admits(self, size: int) -> bool:
         """Return whether new data fits, in its table and in the WAL. The last write may take half of the reserve."""
-        return self.available > 0 and self.free - 2 * size * self.servers >= self.reserve // 2
+        free_afterward = self.free - 2 * size * self.servers
+        return self.available > 0 and free_afterward >= self.reserve // 2
 
     def can_copy(self, size: int) -> bool:
         """Return whether pruning may copy this much data in order to drop the table that holds it."""
-        return size == 0 or self.free - size * self.servers >= min(self.reserve // 4, self.free // 2)
+        free_afterward = self.free - size * self.servers
+        must_stay_free = min(self.reserve // 4, self.free // 2)
+        return size == 0 or free_afterward >= must_stay_free
 
     def wal_limit(self, wal_bytes: int) -> int:
         """Return each server's `max_wal_size`, given the size of all WAL.

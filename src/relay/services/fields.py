@@ -32,6 +32,7 @@ EXAMPLE_KEY = "key_019ad4e0aa107c5d8e9f0a1b2c3d4e60"
 EXAMPLE_SOURCE = "src_019ad4e0aa107c5d8e9f0a1b2c3d4e61"
 EXAMPLE_REPLAY = "rpl_019ad4e0aa107c5d8e9f0a1b2c3d4e63"
 EXAMPLE_RECOVERY = "rcv_019ad4e0aa107c5d8e9f0a1b2c3d4e63"
+_EXAMPLE_AUDIT_ENTRY = "aud_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
 EXAMPLE_TIME = "2026-11-30T09:05:00.120Z"
 
 TYPE_HELP = "Filter by event type: an exact type, a pattern such as `invoice.*` or `*.created`, or `*` for all types."
@@ -50,7 +51,8 @@ _TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:
 def id_schema(example: str) -> JsonDict:
     """Return the JSON Schema keywords for ids of the same form as `example`."""
     prefix, _, digits = example.rpartition("_")
-    return {"pattern": f"^{prefix}_[0-9a-f]{{{len(digits)}}}$" if prefix else _UUID, "examples": [example]}
+    pattern = f"^{prefix}_[0-9a-f]{{{len(digits)}}}$" if prefix else _UUID
+    return {"pattern": pattern, "examples": [example]}
 
 
 def parse_timestamp(text: object) -> datetime:
@@ -59,7 +61,8 @@ def parse_timestamp(text: object) -> datetime:
     if found is None:
         raise ValueError(f"Use a date such as 2026-11-30, or a timestamp with Z or an offset such as {EXAMPLE_TIME}")
     day, time, sign, offset = found.groups()
-    zone = f"{'-' if sign == '-' else '+'}{offset or '00:00'}"
+    zone_sign = "-" if sign == "-" else "+"
+    zone = zone_sign + (offset or "00:00")
     time = (time or "00:00")[: len("HH:MM:SS.ffffff")]
     try:
         return datetime.fromisoformat(f"{day}T{time}{zone}").astimezone(UTC)
@@ -92,6 +95,7 @@ def _check_endpoint_id(text: str) -> str:
 
 
 Text = Annotated[str, Field(strict=True)]
+# `ReceiptText` and the like are IDs that the schema only documents. `ReceiptInput` and `EndpointInput` are validated.
 ReceiptText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))]
 EndpointText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))]
 KeyText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_KEY))]
@@ -102,7 +106,7 @@ SourceName = Annotated[
     Field(json_schema_extra={"pattern": f"^{SOURCE_NAME}$", "examples": ["billing"]}),
 ]
 SourceText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_SOURCE))]
-EntryText = Annotated[str, Field(json_schema_extra=id_schema("aud_019ad4e0aa107c5d8e9f0a1b2c3d4e62"))]
+EntryText = Annotated[str, Field(json_schema_extra=id_schema(_EXAMPLE_AUDIT_ENTRY))]
 DeliveryText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_DELIVERY))]
 Timestamp = Annotated[str, Field(json_schema_extra={"format": "date-time", "examples": [EXAMPLE_TIME]})]
 
@@ -144,15 +148,15 @@ def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> Conf
     fields.
     """
 
-    def finish(schema: dict[str, Any]) -> None:
+    def adjust_schema(schema: dict[str, Any]) -> None:
         schema["examples"] = [example]
         for name, field in schema["properties"].items():
             if name not in nullable and "anyOf" in field:
-                (only,) = [variant for variant in field.pop("anyOf") if variant != {"type": "null"}]
-                field.update(only)
+                (non_null,) = [variant for variant in field.pop("anyOf") if variant != {"type": "null"}]
+                field.update(non_null)
                 field.pop("default", None)
 
-    return ConfigDict(extra="forbid", json_schema_extra=finish)
+    return ConfigDict(extra="forbid", json_schema_extra=adjust_schema)
 
 
 class PageQuery(BaseModel):
@@ -188,7 +192,10 @@ def _reject_unknown(value: OpenEnum) -> OpenEnum:
 
 
 Known = Annotated[T, AfterValidator(_reject_unknown)]
-"""An `OpenEnum` in a request. Unknown values are rejected, so that typos are not silently ignored."""
+"""An `OpenEnum` in a request. Such an enum normally accepts unknown values.
+
+Here they are rejected, so that typos are not silently ignored.
+"""
 
 
 NO_CUSTOMER_HELP = "Present if an organization's application named no customer for the event, and no endpoint got it."

@@ -14,8 +14,7 @@ if TYPE_CHECKING:
 
 
 _MAX_NAMES = 5
-_RECORDED = (ExclusionReason.TEST_EVENT, ExclusionReason.NOTICE, ExclusionReason.CREATED_AFTER_EVENT)
-"""The reasons that do not depend on the endpoint's current settings."""
+_INDEPENDENT_OF_SETTINGS = (ExclusionReason.TEST_EVENT, ExclusionReason.NOTICE, ExclusionReason.CREATED_AFTER_EVENT)
 
 
 def heading(total: int) -> str:
@@ -23,14 +22,14 @@ def heading(total: int) -> str:
 
 
 def describe_row(endpoint: ExcludedEndpointShown) -> str:
-    """Return the reason of an endpoint in the API's list, with a caveat if it may not be the original reason."""
-    if endpoint["changed_after_event"] and endpoint["reason"] not in _RECORDED:
+    """Return why an endpoint did not get the event. Add a caveat if the reason may have been different at the time."""
+    if endpoint["changed_after_event"] and endpoint["reason"] not in _INDEPENDENT_OF_SETTINGS:
         return f"{endpoint['text']} The endpoint has changed since the event."
     return endpoint["text"]
 
 
 def footnote(listed: int, total: int) -> str:
-    """Return the note below the list. An empty list needs one only if the event has no deliveries."""
+    """Return the note below the list. If `total` is 0, call this only for an event that has no deliveries."""
     if total == 0:
         return "The event's customer or tenant has no endpoints. Other tenants' endpoints never get its events."
     note = "The reasons reflect today's settings."

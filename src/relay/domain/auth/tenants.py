@@ -15,15 +15,16 @@ from relay.domain.auth.portal import PortalSettings
 from relay.domain.options import Declaration, declared_options
 
 DEFAULT_NOTIFY_AFTER_SECONDS = 3_600
+"""How long a customer's problem lasts before a notice is sent, by default."""
 TEAM_NOTIFY_AFTER_SECONDS = 120
-"""How long a problem lasts before a notice is sent, by default, for a tenant that is not a customer."""
+"""The same default for a tenant that is not a customer."""
 MAX_NOTIFY_AFTER_SECONDS = 30 * 86_400
 
 MAX_PAYLOAD_RETENTION_SECONDS = 3650 * 86_400
 MAX_LIMIT = 1_000_000
 
-
 MAX_APPLICATION_NAME_LENGTH = 2_000
+"""The longest name of a Svix application, which is a customer in Relay."""
 
 
 class TenantKind(StrEnum):
@@ -46,9 +47,10 @@ class Setting(Declaration):
     """The declaration of a field of `TenantConfig`. A number whose name ends with `_seconds` is a duration."""
 
     section: Literal["emails", "events", "limits", "advanced"] = "advanced"
-    """The part of the console's form.
+    """The section of the console's form that shows the setting.
 
-    The API nests a limit in `limits`, which a tenant cannot change for itself. A limit's type must allow None.
+    A setting in the section "limits" is nested in the API's field `limits`, and a tenant cannot change it for itself.
+    Its type must allow None.
     """
     hint: str = ""
     """The text below the console's field."""
@@ -56,7 +58,10 @@ class Setting(Declaration):
     """The console's labels for false and true, or for an enum's members."""
     organization_only: bool = False
     fallback: str = ""
-    """Set only if None inherits the organization's value. It describes the default if that is None too."""
+    """Text that describes the default when neither a customer nor its organization has a value.
+
+    Set it only for a setting where None means the organization's value.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -228,8 +233,9 @@ def check_config(config: TenantConfig) -> TenantConfig:
     if config.uid is not None and not is_customer:
         raise InvalidTenant("uid", "Only a customer can have a uid.")
     # A customer's only defaults are those for the signature and header format of its requests.
-    has_own_format = config.kind is TenantKind.CUSTOMER and config.endpoint_defaults
-    if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION and not has_own_format:
+    has_own_format = is_customer and bool(config.endpoint_defaults)
+    may_have_defaults = config.kind is TenantKind.ORGANIZATION or has_own_format
+    if config.endpoint_defaults is not None and not may_have_defaults:
         raise InvalidTenant(
             "endpoint_defaults", "Use null. Only an organization, or a customer with its own format, has defaults."
         )

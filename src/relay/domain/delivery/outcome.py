@@ -41,13 +41,15 @@ A 429 is flow control, and puts the endpoint on hold: nothing is sent to it for 
 other events, a throttled attempt is free, which means that it does not count toward the retry policy. Relay cannot tell
 why an event is throttled, so a delivery gets at most `MAX_FREE_ATTEMPTS` free attempts.
 
-A failure with `spares_endpoint` is retried as usual, but does not count toward the circuit breaker.
+A transport can mark a failure with `SendResult.spares_endpoint`. It is retried as usual, but does not count toward the
+circuit breaker.
 
 Two endpoint options change the table. A status in `success_statuses` is `accepted`. With `retry_on` set to `any`, the
 `redirected` and `rejected` rows are retryable. With `all`, so is 410.
 
-A receiver with the `svix` profile can also send the header `webhook-delivery`. `abort-message` turns a retryable
-response into `rejected`. `disable` turns any failure into `gone`, and disables the endpoint after a success too.
+An endpoint with the `svix` signature profile can also respond with the header `webhook-delivery`. The value
+`abort-message` turns a retryable response into `rejected`. The value `disable` turns any failure into `gone`, and
+disables the endpoint after a success too.
 """
 
 from __future__ import annotations
@@ -145,6 +147,7 @@ class StatusRules:
 
     retry_on: RetryOn = RetryOn.TRANSIENT
     success_statuses: tuple[int, ...] = ()
+    # Whether to obey the response header `webhook-delivery`.
     honors_delivery_control: bool = False
     # Whether to retry a delivery that the egress policy blocked, because its vendor will not send the event again.
     retries_blocked: bool = False
@@ -223,7 +226,7 @@ class Decision:
     reason: OutcomeReason
     verdict: Verdict
     endpoint_feedback: EndpointFeedback | None
-    # Set if the receiver's header determined the decision.
+    # Set if the response header `webhook-delivery` determined the decision.
     control: DeliveryControl | None = None
 
 
@@ -321,7 +324,7 @@ def classify(result: SendResult) -> OutcomeClass:
 
 
 def after_config_change(decision: Decision) -> Decision:
-    """Revise a final decision, because the endpoint was reconfigured during the attempt.
+    """Revise a decision to dead-letter or disable, because the endpoint was reconfigured during the attempt.
 
     The response applies to the old secret or URL, so it must not dead-letter the delivery or disable the endpoint.
     """
@@ -377,24 +380,26 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
         return _cut_short_decision(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
-    if classification in _ALSO_RETRIED[rules.retry_on] or (classification is _REFUSED and rules.retries_blocked):
+    retries_blocked = classification is _REFUSED and rules.retries_blocked
+    if classification in _ALSO_RETRIED[rules.retry_on] or retries_blocked:
         classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if rules.honors_delivery_control and classification is not _GONE and (control := _delivery_control(result)):
         return replace(_permanent_failure(_BY_CONTROL[control]), control=control)
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = retry_after_seconds(result, now)
+    # Throttling is only flow control if the endpoint accepts other events. It is free if the policy allows retries.
     is_flow_control = classification is _THROTTLED and has_recent_success and retry.max_attempts > 1
     verdict: Verdict
     if is_flow_control and free_attempts < MAX_FREE_ATTEMPTS:
         attempt = generation_attempt + free_attempts
-        seconds = backoff.free_retry_delay(retry, attempt=attempt, draw=draw, retry_after=requested_delay)
-        verdict = Retry(seconds, classification.reason, is_free=True)
+        free_delay = backoff.free_retry_delay(retry, attempt=attempt, draw=draw, retry_after=requested_delay)
+        verdict = Retry(free_delay, classification.reason, is_free=True)
     else:
-        wait = backoff.next_retry_delay(
+        delay = backoff.next_retry_delay(
             retry, failed_attempt=generation_attempt, draw=draw, retry_after=requested_delay
         )
-        verdict = _retry_or_exhaust(wait, classification.reason)
+        verdict = _retry_or_exhaust(delay, classification.reason)
     hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
     endpoint_feedback = _feedback(classification, hold_seconds=hold_seconds)
     if result.platform_status is PlatformStatus.THROTTLED_GLOBALLY:
@@ -404,8 +409,9 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
 
 
-def _retry_or_exhaust(wait: float | None, reason: OutcomeReason) -> Verdict:
-    return MoveToDeadLetters(DeadReason.EXHAUSTED, reason) if wait is None else Retry(wait, reason)
+def _retry_or_exhaust(delay: float | None, reason: OutcomeReason) -> Verdict:
+    """Retry after `delay`. None means that the retry policy is exhausted."""
+    return MoveToDeadLetters(DeadReason.EXHAUSTED, reason) if delay is None else Retry(delay, reason)
 
 
 def _cut_short_decision(delay: float | None) -> Decision:

@@ -1,6 +1,7 @@
 """Select endpoints by the values of their options, given as the API shows them.
 
-`relay endpoints update --where` and the count after a changed default share these rules, so their numbers agree.
+`relay endpoints update --where` uses these rules. So does the warning that counts the endpoints that still have an old
+default, so the two agree.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from typing import Any
 Condition = tuple[str, object]
 """An option such as `retry`, or a part such as `retry.preset`, and its required value. None means unset."""
 
-_SETS = ("event_types", "channels", "success_statuses")
+_UNORDERED_OPTIONS = ("event_types", "channels", "success_statuses")
 
 
 def matches(endpoint: Mapping[str, Any], conditions: Iterable[Condition]) -> bool:
@@ -26,17 +27,17 @@ def is_same(path: str, first: object, second: object) -> bool:
     """Compare two values of an option. An empty value equals None, and the order of an option's list is ignored."""
     if is_unset(first) or is_unset(second):
         return is_unset(first) and is_unset(second)
-    if path in _SETS and isinstance(first, list) and isinstance(second, list):
+    if path in _UNORDERED_OPTIONS and isinstance(first, list) and isinstance(second, list):
         return set(first) == set(second)
-    return _typed(first) == _typed(second)
+    return _comparable(first) == _comparable(second)
 
 
-def _typed(value: object) -> object:
+def _comparable(value: object) -> object:
     """Return a form in which 10 equals 10.0, but true does not equal 1."""
     if isinstance(value, dict):
-        return {name: _typed(member) for name, member in value.items()}
+        return {name: _comparable(member) for name, member in value.items()}
     if isinstance(value, list):
-        return [_typed(item) for item in value]
+        return [_comparable(item) for item in value]
     return isinstance(value, bool), value
 
 

@@ -1,4 +1,4 @@
-"""Lasting problems with incoming requests. Accepted requests do not end them.
+"""Ongoing problems with incoming requests. Such a problem stays open even if other requests are accepted.
 
 A "producer" is an API key or an application source that sends events.
 
@@ -16,7 +16,7 @@ from uuid import UUID
 
 @dataclass(frozen=True, slots=True)
 class KeptMismatches:
-    """A vendor source's rejected requests that probably met a wrong or missing secret.
+    """A vendor source's rejected requests that probably failed because its secret is wrong or missing.
 
     Relay keeps them for a retry. `expires_at` is when the first of them expires.
     """
@@ -35,7 +35,10 @@ class ProducerError(StrEnum):
 
 
 class ProducerErrors(NamedTuple):
-    """The errors that one gateway has yet to store. `tenant` is a top-level tenant, and `event_type` is the latest."""
+    """A count of one producer's failed `events`, which a gateway has not stored yet.
+
+    For a customer's events, `tenant` is the organization. `event_type` is the type of the latest event.
+    """
 
     tenant: str
     producer: str
@@ -46,7 +49,10 @@ class ProducerErrors(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class FailingProducer:
-    """An API key or application source whose events keep failing for one cause. `event_type` is the latest."""
+    """An API key or application source whose events keep failing for one cause.
+
+    `event_type` is the type of the latest failed event.
+    """
 
     id: UUID
     name: str

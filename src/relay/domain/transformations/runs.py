@@ -1,4 +1,4 @@
-"""The record of a delivery's script runs, which fixes the script's revision and says what each attempt sent.
+"""The record of a delivery's script runs. It pins the script's revision, and identifies each attempt's output.
 
 A dispatcher stores a run before it sends the output. Later attempts of the same generation share that run, unless their
 result differs, as it may after the endpoint's URL or the script's variables change.
@@ -40,7 +40,8 @@ class ScriptRun:
 def describe_run(outcome: ScriptOutcome, *, generation: int, attempt: int, revision: int) -> ScriptRun:
     if isinstance(outcome, Transformed):
         return ScriptRun(generation, attempt, revision, RunResult.TRANSFORMED, sha256(outcome.body).hexdigest())
-    return ScriptRun(generation, attempt, revision, RunResult.CANCELED if outcome == Canceled() else RunResult.FAILED)
+    result = RunResult.CANCELED if outcome == Canceled() else RunResult.FAILED
+    return ScriptRun(generation, attempt, revision, result)
 
 
 def find_run(runs: Sequence[ScriptRun], *, generation: int, attempt: int) -> ScriptRun | None:

@@ -17,7 +17,7 @@ from relay.domain.vendors.request import VendorRequest
 
 NONCE_BYTES = 12
 MAX_BYTES = 4_096
-"""The bound for one event's tokens together. A token that does not fit is withheld."""
+"""The maximum total size of one event's tokens. A token that does not fit is left out."""
 
 
 def read_tokens(options: VendorOptions, request: VendorRequest) -> dict[str, Secret]:

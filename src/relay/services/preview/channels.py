@@ -1,7 +1,9 @@
 """Find the event types that an endpoint would not get at all after a change to its channels.
 
-A preview counts the events that an endpoint would lose, but that count does not reveal this mistake. Joining a channel
-loses nothing, even if the filter excludes all of its events. Leaving one loses its events on purpose.
+For example, an endpoint moves from channel `v1` to `v2`, but its filter matches no payload in `v2`.
+
+A preview's count of lost events does not reveal this mistake. Joining a channel loses nothing, even if the filter
+excludes all of its events. Leaving a channel is expected to lose its events.
 """
 
 from __future__ import annotations
@@ -14,7 +16,7 @@ from relay.store.journal.samples import SampledEvent
 
 
 class Routed(NamedTuple):
-    """A checked event of the changed endpoint's types and source.
+    """A sampled event that matches the changed endpoint's event types and source.
 
     `before` says whether the endpoint gets it now, and `after` whether the new channels and filter match it.
     """
@@ -35,16 +37,18 @@ def find_unreached(
         return []
     received = [routed.event for routed in events if routed.before]
     received_types = {event.type for event in received if event.channels}
+    had_every_channel = old is not None and not old  # An endpoint without channels gets the events of all of them.
     joined = set(new).difference(old or ())
     found = []
+    # Check the filter in each joined channel. If the endpoint only leaves channels, check the remaining ones.
     for channel in sorted(joined or new):
         in_channel = [routed for routed in events if channel in routed.event.channels]
         passing_types = {routed.event.type for routed in in_channel if routed.after}
         excluded_types = {routed.event.type for routed in in_channel} - passing_types
-        # An existing endpoint without channels was already getting the events of every channel.
-        is_first_subscription = channel in joined and (old is None or bool(old))
-        # Report only the types that the endpoint gets today, unless it would get nothing from a channel that it joins.
-        if passing_types or not is_first_subscription:
+        is_new_to_endpoint = channel in joined and not had_every_channel
+        is_useless_new_channel = is_new_to_endpoint and not passing_types
+        # If a new channel would deliver nothing, report all of its types. Otherwise, report only those received today.
+        if not is_useless_new_channel:
             excluded_types &= received_types
         if excluded_types:
             types = sorted(excluded_types)

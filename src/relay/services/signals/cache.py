@@ -29,34 +29,34 @@ class SignalsCache(Generic[_T_co]):
     def __init__(self, signals: TenantReader[_T_co], runtime: Runtime) -> None:
         self._signals = signals
         self._runtime = runtime
-        self._reads: dict[str, asyncio.Task[_T_co]] = {}
-        self._until: dict[str, float] = {}
+        self._queries: dict[str, asyncio.Task[_T_co]] = {}  # Each tenant's latest query, running or finished.
+        self._expires_at: dict[str, float] = {}
 
     async def get(self, tenant: str) -> _T_co:
         """Return the tenant's health signals from the cache, or query them. Raises `StoreUnavailable`."""
-        task = self._reads.get(tenant)
+        task = self._queries.get(tenant)
         if task is None or self._has_expired(tenant):
             self._evict()
-            task = self._reads[tenant] = asyncio.create_task(self._read(tenant), name="read signals")
+            task = self._queries[tenant] = asyncio.create_task(self._read(tenant), name="read signals")
             task.add_done_callback(_retrieve_exception)
         return await asyncio.shield(task)
 
     async def _read(self, tenant: str) -> _T_co:
         began = self._runtime.monotonic()
-        read = await self._signals.read(tenant)
+        signals = await self._signals.read(tenant)
         now = self._runtime.monotonic()
-        self._until[tenant] = now + poll_delay(now - began, interval=MIN_CACHE_SECONDS, maximum=MAX_CACHE_SECONDS)
-        return read
+        self._expires_at[tenant] = now + poll_delay(now - began, interval=MIN_CACHE_SECONDS, maximum=MAX_CACHE_SECONDS)
+        return signals
 
     def _has_expired(self, tenant: str) -> bool:
         """Return whether the tenant's query has finished, and either failed or has been cached long enough."""
-        return self._reads[tenant].done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)
+        return self._queries[tenant].done() and self._runtime.monotonic() >= self._expires_at.get(tenant, 0.0)
 
     def _evict(self) -> None:
-        expired = [tenant for tenant in self._reads if self._has_expired(tenant)]
+        expired = [tenant for tenant in self._queries if self._has_expired(tenant)]
         for tenant in expired:
-            del self._reads[tenant]
-            self._until.pop(tenant, None)
+            del self._queries[tenant]
+            self._expires_at.pop(tenant, None)
 
 
 def _retrieve_exception(task: asyncio.Task[object]) -> None:

@@ -1,4 +1,7 @@
-"""Limit, prune, read and cancel the background jobs that users start. These need a `JobKind` with a `history`."""
+"""Limit, prune, read and cancel the background jobs that users start.
+
+The `JobKind` must have a `history`, which describes how its table keeps these jobs.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ async def admit_job(transaction: StatementRunner, kind: JobKind, owner: str | UU
     """Prune old jobs before a new one, or raise `TooManyJobs`. Lock the owner first, and insert the job afterward."""
     if await transaction.fetch_value(kind.statement("count_running"), owner) >= MAX_RUNNING:
         raise TooManyJobs
-    await transaction.execute(kind.statement("prune"), owner, KEPT - 1)  # The new job completes the count.
+    await transaction.execute(kind.statement("prune"), owner, KEPT - 1)  # Leave room for the new job.
 
 
 async def get_job(database: StatementRunner, kind: JobKind, tenant: str, job_id: UUID) -> asyncpg.Record | None:

@@ -1,7 +1,8 @@
 """Encode the words of a block of the search index. A block covers a range of consecutive events of all tenants.
 
-A block numbers its tenants, with each organization's next to each other. An owner, which is a tenant or an
-organization, thus has a span of numbers. The block records exactly which numbers used each word's hash.
+A block gives each of its tenants a number. The tenants of one organization get consecutive numbers. Each owner (a
+tenant or an organization) thus has a span of numbers. For each word's hash, the block records exactly which tenants
+used it.
 
 A lookup examines only its caller's span. Other tenants' words therefore never select a block, even if they are common
 or their hashes collide. The hashes need no secret key: they lie beside the payloads, and are deleted with them.
@@ -12,7 +13,7 @@ The lowest byte of a word's hash selects a bucket of sorted entries. An entry ha
 - one byte: a group of eight tenants, which is a tenant's number divided by 8
 - one byte: a bit for each tenant of that group that used the hash
 
-After a release, a change to the hashes or to the rules for words needs a new table, because that release uses this one.
+Changing the hashes or the rules for words needs a new table, because released versions keep using the current one.
 """
 
 from __future__ import annotations
@@ -30,14 +31,17 @@ from relay.domain.search.words import tokens, words
 
 _BUCKETS = 256
 _MAX_TENANTS = 256 * 8
-"""Twice a block's usual number of events. Any further tenants share the last number."""
+"""256 groups of eight, which is twice a block's usual number of events. Any further tenants share the last number."""
 
 _SPAN = struct.Struct(">HH")
 """An owner's first and last tenant number."""
 
 _EVERYONE = _SPAN.pack(0, _MAX_TENANTS - 1)
+
 _SLICE_SECONDS = 0.002
+"""How long encoding runs before it lets other tasks run."""
 _SLICE_TOKENS = 2_000
+"""The number of tokens to encode between two checks of that time."""
 
 
 class Pacer:
@@ -53,7 +57,10 @@ class Pacer:
 
 
 class EncodedBlock(NamedTuple):
-    """A block's columns. `organizations` and `tenants` list each owner's key, followed by its span of numbers."""
+    """A block's columns. `organizations` and `tenants` list each owner's key, followed by its span of numbers.
+
+    `entries` holds all buckets, one after another. `offsets` has the start of each bucket, and the end of the last.
+    """
 
     organizations: bytes
     tenants: bytes
@@ -66,13 +73,13 @@ def owner_key(owner: str) -> bytes:
 
 
 def hash_word(word: bytes) -> tuple[int, int]:
-    """Return a word's bucket, and the upper half of its entries."""
+    """Return a word's bucket number, and its hash with the lower two bytes cleared."""
     hashed = crc32(word)
     return hashed % _BUCKETS, hashed & 0xFFFF0000
 
 
 def has_word(span: bytes | None, bucket: bytes, hashed: int) -> bool:
-    """Return whether a tenant in the span used the hash. A span of None has every tenant."""
+    """Return whether a tenant in the span used the hash. A span of None means all tenants."""
     first, last = _SPAN.unpack(span or _EVERYONE)
     entries = struct.unpack(f">{len(bucket) // 4}I", bucket)
     # Find the hash's entries for the groups that overlap the span.
@@ -88,7 +95,7 @@ def has_word(span: bytes | None, bucket: bytes, hashed: int) -> bool:
 
 
 class BlockWords:
-    """Collects a block's words by tenant."""
+    """Collects a block's words by tenant. A token is a run of word characters, which `words` later turns into words."""
 
     def __init__(self) -> None:
         self._tokens: defaultdict[tuple[str, str], set[bytes]] = defaultdict(set)
@@ -103,17 +110,19 @@ class BlockWords:
         tenants: dict[str, list[int]] = {}
         # Each bucket maps the upper three bytes of an entry to its last byte.
         buckets: list[defaultdict[int, int]] = [defaultdict(int) for _ in range(_BUCKETS)]
-        # Tenants with many words have the most in common, so putting them in the same groups saves entries.
+        # Sort by organization, then by number of tokens. Tenants with many words have the most in common, so putting
+        # them in the same groups saves entries.
         owners = sorted(self._tokens, key=lambda owner: (owner[0], len(self._tokens[owner])))
         for position, (organization, tenant) in enumerate(owners):
             number = min(position, _MAX_TENANTS - 1)
             organizations[organization].append(number)
             tenants[tenant] = [number]
-            runs = list(self._tokens[organization, tenant])
+            tenant_tokens = list(self._tokens[organization, tenant])
             group = (number // 8) << 8
             bit = 1 << (number % 8)
-            for start in range(0, len(runs), _SLICE_TOKENS):
-                for bucket, hashed in map(hash_word, words(runs[start : start + _SLICE_TOKENS])):
+            for start in range(0, len(tenant_tokens), _SLICE_TOKENS):
+                slice_words = words(tenant_tokens[start : start + _SLICE_TOKENS])
+                for bucket, hashed in map(hash_word, slice_words):
                     buckets[bucket][hashed | group] |= bit
                 await self._pacer.pause()
         encoded = []
@@ -125,5 +134,5 @@ class BlockWords:
         return EncodedBlock(_spans(organizations), _spans(tenants), offsets, b"".join(encoded))
 
 
-def _spans(numbers: dict[str, list[int]]) -> bytes:
-    return b"".join(owner_key(owner) + _SPAN.pack(own[0], own[-1]) for owner, own in numbers.items())
+def _spans(by_owner: dict[str, list[int]]) -> bytes:
+    return b"".join(owner_key(owner) + _SPAN.pack(numbers[0], numbers[-1]) for owner, numbers in by_owner.items())

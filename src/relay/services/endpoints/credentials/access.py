@@ -1,7 +1,10 @@
 """Decide who can use a transport and its credentials. The functions here raise `ProblemError`.
 
-`CREDENTIALS` has the credential objects that transports declare, such as `aws`. `ctx.customer_access` is set if a
-customer calls for itself. It is restricted in a portal session, or under `restrict_customer_keys`.
+A transport is a kind of endpoint, such as HTTP or SQS. `DRIVERS` has each one's declaration. `CREDENTIALS` has the
+credential objects that transports add to an endpoint, such as `aws`.
+
+`ctx.customer_access` is set if the caller is a customer. `ctx.is_restricted` is true if that customer uses a portal
+session, or if its organization has set `restrict_customer_keys`.
 """
 
 from __future__ import annotations
@@ -29,9 +32,10 @@ async def allowed_transports(ctx: Context) -> list[str]:
     if not ctx.is_restricted:
         return [name for name, driver in DRIVERS.items() if driver.customer_use is not CustomerUse.NONE]
     organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
-    settings = organization.config.portal if organization else None
-    listed = settings.transports if settings else ()
-    return [name for name in PORTAL_TRANSPORTS if name in listed or DRIVERS[name].customer_use is CustomerUse.ALL]
+    portal = organization.config.portal if organization else None
+    enabled = portal.transports if portal else ()
+    # A restricted customer gets the transports that its organization has enabled, and those open to all customers.
+    return [name for name in PORTAL_TRANSPORTS if name in enabled or DRIVERS[name].customer_use is CustomerUse.ALL]
 
 
 def require_transport(allowed: list[str], transport: str, field: str) -> None:
@@ -43,7 +47,8 @@ def require_transport(allowed: list[str], transport: str, field: str) -> None:
 def destination_changes(old: EndpointConfig, new: EndpointConfig) -> list[str]:
     """Return the changed fields among those that decide where messages go, and under whose identity."""
     credentials = [name for name in CREDENTIALS if old.credentials.get(name) != new.credentials.get(name)]
-    return [name for name in ("url", "tls") if getattr(old, name) != getattr(new, name)] + credentials
+    others = [name for name in ("url", "tls") if getattr(old, name) != getattr(new, name)]
+    return others + credentials
 
 
 def with_real_secrets(body: EndpointChange) -> Iterator[str]:
@@ -56,7 +61,7 @@ def with_real_secrets(body: EndpointChange) -> Iterator[str]:
 
 
 def plain_fields(config: EndpointConfig) -> Iterator[tuple[str, CredentialField, str | bool]]:
-    """Yield the credential's name, the declaration and the value of each credential field that is not secret."""
+    """Yield (credential name, field declaration, value) for each credential field that is set and is not secret."""
     for name, values in config.credentials.items():
         for field in CREDENTIALS[name].fields:
             if field.name in values.plain:
@@ -64,6 +69,7 @@ def plain_fields(config: EndpointConfig) -> Iterator[tuple[str, CredentialField,
 
 
 def check_operator_fields(ctx: Context, config: EndpointConfig) -> None:
+    """Reject a credential field that only an operator may set, unless the caller is one."""
     for name, field, _ in plain_fields(config):
         if field.is_operator_only and not ctx.is_operator:
             detail = f"Only an operator can choose a destination with {name}.{field.name}. Omit it, or ask an operator."

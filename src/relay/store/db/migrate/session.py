@@ -24,7 +24,8 @@ _EXISTING_TABLES = """
 select string_agg(c.oid::regclass::text, ', ') from unnest($1::text[]) as t (name)
 join pg_class c on c.oid = to_regclass(t.name)"""
 
-# PostgreSQL hides the start time of another role's transaction.
+# Lists the sessions that hold a table lock in a transaction older than $1 seconds. PostgreSQL hides the start time and
+# state of another role's transaction, so those are listed too.
 _LONG_LOCK_HOLDERS = """
 select string_agg(distinct a.pid::text, ', ') from pg_stat_activity a join pg_locks l on l.pid = a.pid
 where a.datname = current_database() and a.pid <> pg_backend_pid() and l.locktype = 'relation' and l.granted
@@ -74,7 +75,8 @@ class MigrationSession:
         Raise `NotMigrated` if the conflicts do not end in time.
         """
         loop = asyncio.get_running_loop()
-        deadline, status = loop.time() + self._pacing.lock_seconds, self.status
+        deadline = loop.time() + self._pacing.lock_seconds
+        original_status = self.status
         while True:
             try:
                 async with transaction(self.connection):
@@ -87,7 +89,7 @@ class MigrationSession:
                 self.status = "retrying after a lock conflict with another session"
                 await self.pause()
             else:
-                self.status = status
+                self.status = original_status
                 return result
 
     async def pause(self) -> None:
