@@ -30,11 +30,12 @@ class FileLock:
                 f"The database in {path.with_suffix('')} is in use by another Relay (process {holder}). Stop "
                 "it first, or use another data directory."
             ) from error
+        # Record the process ID. Only the error message above uses it, so a full disk is not an error.
         os.ftruncate(self._descriptor, 0)
         try:
             os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
         except OSError as error:
-            if error.errno not in (errno.ENOSPC, errno.EDQUOT):  # Only the message above needs the process id.
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT):
                 raise
 
     def release(self) -> None:

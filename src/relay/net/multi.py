@@ -55,7 +55,7 @@ class MultiHandle:
     """A libcurl multi handle that runs on the event loop. Call its methods only from the thread of `loop`.
 
     `on_finished` receives finished transfers and must `remove` their handles. It can be called from inside `run`.
-    `on_busy` receives the sockets that may be receiving an oversized response, and is called only from the event loop.
+    `on_busy` receives the sockets that may be receiving an oversized response. It is never called from inside `run`.
     """
 
     def __init__(
@@ -80,7 +80,7 @@ class MultiHandle:
         self._idle: set[int] = set()  # Those that no transfer is using.
         self._multiplexed: set[int] = set()  # Those that use HTTP/2.
         self._unserved: list[int] = []  # The ready sockets that the last wakeup had no time for.
-        self._event_counts: dict[int, int] = {}
+        self._event_counts: dict[int, int] = {}  # How often each socket has been ready since it was last idle.
         self._due_at: float | None = None  # When libcurl's next timeout is due, or None if it has none.
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = 0.0  # When `_timer` fires.
@@ -169,7 +169,7 @@ class MultiHandle:
 
     def _handle_ready(self) -> None:
         """Pass the ready sockets to libcurl within the time budget, then any due timeout, and collect the results."""
-        until = self._clock() + self._busy_seconds
+        deadline = self._clock() + self._busy_seconds
         ready = self._poller.poll()
         self._discard_readable_idle(ready)
         if self._unserved:
@@ -179,10 +179,10 @@ class MultiHandle:
             if fd in self._idle:
                 continue  # The socket has just become idle. The poller reports it again if more data arrives.
             count = self._event_counts[fd] = self._event_counts.get(fd, 0) + 1
-            if not count % FLOOD_CHECK_INTERVAL:
+            if count % FLOOD_CHECK_INTERVAL == 0:
                 busy.add(fd)
-            self._act(fd, ACTIONS[events & 31])
-            if self._clock() > until:
+            self._act(fd, ACTIONS[events & 0b11111])
+            if self._clock() > deadline:
                 # The poller reports the remaining sockets again in the next iteration. They are then handled before
                 # sockets that are receiving data continuously.
                 self._unserved = [fd for fd, _ in ready[index:]]
@@ -229,7 +229,7 @@ class MultiHandle:
         for fd, _ in ready:
             if fd in self._idle:
                 self._forget(fd)
-                if fd not in self._multiplexed:
+                if fd not in self._multiplexed:  # An idle HTTP/2 connection may receive data at any time.
                     prevent_reuse(fd)
 
     def _act(self, fd: int, action: int) -> None:
@@ -241,9 +241,9 @@ class MultiHandle:
     def _collect(self) -> None:
         """Pass all the transfers that libcurl has finished to `on_finished`."""
         finished: list[FinishedTransfer] = []
-        queued = 1
-        while queued:
-            queued, done, failed = self._multi.info_read()
+        remaining = 1  # The number of results that libcurl still holds. Read at least once.
+        while remaining:
+            remaining, done, failed = self._multi.info_read()
             finished += [(curl, 0, "") for curl in done]
             finished += failed
         if finished:

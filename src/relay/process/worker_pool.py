@@ -55,7 +55,8 @@ class WorkerSpec:
     """The configuration of a pool of `workers` processes that share a role and a socket.
 
     `environment` is the workers' complete environment. `metrics_dir` is None for a role without metrics. `on_exit`
-    cleans up after a worker that exited. The pool uses up the `forked` workers before it starts new programs.
+    cleans up after a worker that exited. `forked` holds idle processes that were forked in advance. The pool uses
+    those first, and then spawns new interpreters.
     """
 
     role: Role
@@ -99,8 +100,8 @@ class _WorkerExit:
 class WorkerPool:
     """A pool of worker processes, used as an async context manager.
 
-    If a worker cannot start, the pool stops all workers and raises `CannotRun`. Setting `force_stop` cuts a shutdown
-    short.
+    If a worker cannot start, the pool stops all workers and raises `CannotRun`. The caller sets `force_stop` on each
+    further stop signal, which cuts the current wait of a shutdown short.
     """
 
     def __init__(self, spec: WorkerSpec, *, warn: OnWarning, force_stop: asyncio.Event) -> None:
@@ -163,8 +164,8 @@ class WorkerPool:
         if self._alive:
             self._warn(shutdown_delay_notice(self._spec.role, seconds))
         if not await self._wait_for_exit(seconds):
-            self._force_stop.clear()
-            self._terminate_all()
+            self._force_stop.clear()  # The next stop signal sets it again.
+            self._terminate_all()  # A second SIGTERM ends the workers' own delay.
 
     async def _wait_for_exit(self, timeout: float, *, interruptible: bool = True) -> bool:
         """Return whether all workers exited in time. If `interruptible`, a forced stop ends the wait."""

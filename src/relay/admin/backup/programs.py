@@ -25,6 +25,7 @@ TIMEOUT_SECONDS = 86_400.0
 
 PROGRESS_SECONDS = 2.0
 KILL_SECONDS = 30.0
+"""How long to wait for a killed program to exit."""
 
 _BUFFER_BYTES = 16 * 1024 * 1024
 """The size of the output buffer, which must hold all of a dump's table definitions."""

@@ -21,6 +21,7 @@ _SERVER_SPECIFIC = re.compile(
     # Column options, as in `... ALTER COLUMN id SET (n_distinct=-1);`.
     rf"|^(?P<column>{_ALTER_COLUMN}) \((?P<options>.*)\);$"
     rf"|^(?P<compression>{_ALTER_COLUMN} COMPRESSION \w+;)$"
+    # Everything else that matches is left unchanged.
     rf"|{_TEXT}|{_NAME}",
     re.MULTILINE,
 )

@@ -33,14 +33,14 @@ def egress_policy(settings: Settings) -> EgressPolicy:
 
 
 def remedies(rejections: Sequence[EgressRejection]) -> list[str]:
-    """Return the remedy for each rejection. It lists every host to allow, so that one restart is enough."""
+    """Return a remedy for each rejection. Advice to allow hosts lists all of them, so that one restart is enough."""
     entries = ",".join(sorted({rejection.missing_entry for rejection in rejections if rejection.missing_entry}))
     add_entries = f"Restart with RELAY_EGRESS_ALLOW_HOSTS={entries}, and keep any entries that it already has."
     return [add_entries if rejection.missing_entry else f"The reason: {rejection.detail}." for rejection in rejections]
 
 
 def describe_blocked_handlers(blocked: Sequence[tuple[str, EgressRejection]]) -> list[str]:
-    """Return the startup warnings for handlers' names and rejections, with one warning for each remedy."""
+    """Return one startup warning for each remedy. `blocked` pairs each handler's name with its rejection."""
     by_remedy: dict[str, list[str]] = {}
     for (name, _), remedy in zip(blocked, remedies([rejection for _, rejection in blocked]), strict=True):
         by_remedy.setdefault(remedy, []).append(name)

@@ -33,6 +33,7 @@ from relay.embedded.timing import Timing
 
 _LOW_DISK_BYTES = 64 * 1024 * 1024
 _STILL_ATTACHED = "pre-existing shared memory block"
+"""Part of PostgreSQL's error when a killed server's processes still use its shared memory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +83,7 @@ def launch(
         except StartFailed as error:
             if _STILL_ATTACHED not in str(error) or time.monotonic() >= deadline:
                 raise
-        time.sleep(POLL_SECONDS * 10)  # The killed server's shared memory is still attached.
+        time.sleep(POLL_SECONDS * 10)
 
 
 def _launch_once(layout: ServerPaths, runner: ProgramRunner, progress: StartupProgress, timing: Timing) -> Postmaster:
@@ -131,6 +132,7 @@ def await_ready(postmaster: Postmaster, log: LogFile, since: int, progress: Star
 
 
 def _with_tail(message: str, log: LogFile, since: int) -> str:
+    """Add the end of the server's log to a message, and the free disk space if it is low."""
     free = shutil.disk_usage(log.path.parent).free
     low_disk = f" (only {free // 1024} KiB are free on its disk)" if free < _LOW_DISK_BYTES else ""
     return f"{message}{low_disk}. {log.path} ends with:\n{log.tail(since) or '(nothing)'}"

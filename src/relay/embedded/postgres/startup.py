@@ -2,6 +2,9 @@
 
 Startup creates the directories, takes the lock, prepares the data directory and the settings, launches the server and
 tests a login. A failed start stops any process that it launched.
+
+As in PostgreSQL, a "cluster" is one server's data directory. `sockets` is the directory of its Unix socket. A new data
+directory is built in a staging directory, and `cluster.publish` then renames it into place.
 """
 
 from __future__ import annotations

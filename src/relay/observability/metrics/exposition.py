@@ -1,6 +1,7 @@
 """Merge the workers' metrics and render them in the Prometheus or OpenMetrics text format.
 
-Any worker returns the totals for the whole instance, and counters never decrease between scrapes.
+An instance is one gateway or dispatcher with all of its workers. Any worker returns the totals for the whole instance,
+and counters never decrease between scrapes.
 
 Each worker's values are an array of "cells", and `CellLayout` gives each series' position in it.
 """
@@ -31,7 +32,8 @@ class InstanceCollector(Collector):
         self._workers = workers
         self._consumers = consumers
         self._sums: list[float] = [sum(cells) for cells in zip(*workers, strict=True)]
-        # The worker that measured the delivery queue last. Its `reported_at` cell is 0 if none is measuring it.
+        # One worker is elected to measure the delivery queue, and `Merge.REPORT` gauges show only its values. This is
+        # the worker that measured it last. Its `reported_at` cell is 0 if no worker here is measuring it.
         self._reporter = max(workers, key=lambda worker: worker[layout.reported_at])
 
     def collect(self) -> Iterator[Family]:
@@ -49,22 +51,25 @@ class InstanceCollector(Collector):
         if not metric.has_consumer:
             for labels in label_combinations(metric):
                 yield labels, self._layout.cell(metric, labels)
-        for labels in metric.extra:
+        for labels in metric.extra:  # These series are declared one by one.
             yield labels, self._layout.cell(metric, labels)
         if metric.has_consumer:
+            # Each endpoint has a row of cells. The endpoints beyond the series limit share the row `OTHER`.
             offsets = [(labels, self._layout.row_offset(metric, labels)) for labels in label_combinations(metric)]
-            for index, consumer in (*enumerate(self._consumers), (self._layout.other, OTHER)):
-                row = self._layout.row(index)
+            rows = [*enumerate(self._consumers), (self._layout.other, OTHER)]
+            for index, consumer in rows:
+                row_start = self._layout.row(index)
                 for labels, offset in offsets:
-                    yield (consumer, *labels), row + offset
+                    yield (consumer, *labels), row_start + offset
 
     def _histogram(self, metric: Metric) -> Family:
         family = HistogramMetricFamily(metric.name, metric.description, labels=[label.name for label in metric.labels])
         for labels, cell in self._series(metric):
             # A histogram has one cell per bound, one for +Inf, and then one for the sum.
-            counts = accumulate(self._sums[cell : cell + len(metric.bounds) + 1])
             bounds = (*(str(bound) for bound in metric.bounds), "+Inf")
-            family.add_metric(labels, list(zip(bounds, counts, strict=True)), self._sums[cell + len(bounds)])
+            sum_cell = cell + len(bounds)
+            counts = accumulate(self._sums[cell:sum_cell])
+            family.add_metric(labels, list(zip(bounds, counts, strict=True)), self._sums[sum_cell])
         return family
 
     def _merged(self, metric: Metric, cell: int) -> float:

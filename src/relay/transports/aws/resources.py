@@ -18,6 +18,8 @@ MAX_PREFIX_BYTES = 900
 
 
 class _Naming(NamedTuple):
+    """How a service names its resources. `noun` is for messages, and `arn_prefix` precedes the name in an ARN."""
+
     service: str
     noun: str
     name_pattern: str
@@ -48,7 +50,7 @@ class InvalidResource(ValueError):
 
 
 class Resource(NamedTuple):
-    """A queue, topic, bus, stream or bucket. Only a bucket has a `prefix`, which is percent-encoded, and no account."""
+    """A queue, topic, bus, stream or bucket. A bucket has no `account`, and only it has a percent-encoded `prefix`."""
 
     scheme: str
     region: str
@@ -102,7 +104,8 @@ def normalize(text: str) -> str:
         service, region, account, name = arn.groups()
         for scheme, naming in _BY_SCHEME.items():
             if naming.service == service:
-                return f"{scheme}://" + "/".join(filter(None, (region, account, name.removeprefix(naming.arn_prefix))))
+                parts = (region, account, name.removeprefix(naming.arn_prefix))
+                return f"{scheme}://" + "/".join(part for part in parts if part)
     return text
 
 
@@ -132,9 +135,10 @@ def _split(scheme: str, rest: str) -> Resource | None:
     parts = rest.split("/")
     if len(parts) != 3:
         return None
-    if not _ACCOUNT.fullmatch(parts[1]):
+    region, account, name = parts
+    if not _ACCOUNT.fullmatch(account):
         raise InvalidResource("the AWS account ID must have 12 digits")
-    return Resource(scheme, *parts)
+    return Resource(scheme, region, account, name)
 
 
 def _parse_prefix(text: str) -> str:

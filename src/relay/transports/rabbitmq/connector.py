@@ -4,7 +4,7 @@ A channel carries one message at a time. RabbitMQ reports an error such as an ov
 so on a shared channel it would fail unrelated messages too.
 
 During an "alarm" (low memory or disk), RabbitMQ stops reading from publishers, and so does not notice a disconnect.
-The connection is therefore kept, because each replacement would stay open on the server too.
+Relay therefore keeps its connection. If it reconnected, the old connections would pile up on the server.
 """
 
 from __future__ import annotations
@@ -26,6 +26,8 @@ from relay.transports.rabbitmq.notices import Notices
 from relay.transports.rabbitmq.url import MAX_SHORT_STRING_BYTES, PORTS, Exchange
 
 PERSISTENT = 2
+"""The `delivery_mode` of a message that RabbitMQ writes to disk."""
+
 MAX_CHANNELS = 256
 
 CHANNEL_LIMIT_SECONDS = 300.0
@@ -35,13 +37,16 @@ MIN_FRAME_BYTES = 4096
 """The lowest frame size limit that AMQP allows. A tiny one would make splitting a payload block the event loop."""
 
 REPLY_BYTES = 512
-"""The most that the server needs to open a channel and to confirm or reject one message."""
+"""The most bytes that the server sends to open a channel and to confirm or reject one message."""
 
 MAX_UNEXPECTED_BYTES = 1024 * 1024
 """How much the server may send besides replies and returned messages. aiormq itself buffers without a limit."""
 
 ALARM_PATIENCE = 0.8
-"""The share of its time that an attempt waits for an alarm to end. At the deadline, it would lose the connection."""
+"""The share of an attempt's remaining time that it waits for an alarm to end.
+
+The attempt gives up early, because reaching its deadline would close the connection.
+"""
 
 _LOST = results.failed(ErrorClass.RESET, "the connection closed before RabbitMQ confirmed the message")
 
@@ -55,7 +60,7 @@ class RabbitMqConnector:
         self._network = network
         self._session: _Session | None = None
         self._max_channels = MAX_CHANNELS
-        self._reduced_until = inf
+        self._reduced_until = inf  # When a reduced `_max_channels` returns to `MAX_CHANNELS`.
 
     async def send(self, message: Message, /, *, deadline: float) -> SendResult:
         if self._exchange.routing_key is None and not if_short(message.event_type):
@@ -64,16 +69,18 @@ class RabbitMqConnector:
             session = self._open_session()
             result = await session.publish(message, patience=(deadline - self._network.clock()) * ALARM_PATIENCE)
             # Retry only if the server's channel limit ended the connection. Each retry halves the number of channels.
-            if result is not session.failure or session.notices.channel_limit is None or session.max_channels == 1:
+            hit_channel_limit = result is session.failure and session.notices.channel_limit is not None
+            if not hit_channel_limit or session.max_channels == 1:
                 return result
 
     def _open_session(self) -> _Session:
+        """Return the current session, or a new one if it has ended. Use fewer channels after hitting their limit."""
         session, now = self._session, self._network.clock()
         if now >= self._reduced_until:
             self._max_channels, self._reduced_until = MAX_CHANNELS, inf
         if session is None or session.has_ended:
             if session is not None and (limit := session.notices.channel_limit) is not None:
-                # Other workers and applications share the limit.
+                # Take only half, because other workers and applications share the limit.
                 self._max_channels = max(1, min(limit, session.max_channels) // 2)
                 self._reduced_until = now + CHANNEL_LIMIT_SECONDS
             session = self._session = _Session(self._exchange, self._login, self._network)
@@ -90,27 +97,28 @@ class _Session(aiormq.TransportFactory):
 
     def __init__(self, exchange: Exchange, login: Login, network: Network) -> None:
         self.max_channels = 0
-        """The connector sets this before each message, and never lowers it."""
+        """The most channels to open. The connector sets this before each message, and never lowers it."""
         self.notices = Notices()
         self.failure: SendResult | None = None
         self._exchange = exchange
         self._network = network
-        # aiormq takes file paths and TLS options from a URL, so it never gets the user's.
+        # aiormq takes file paths and TLS options from a URL, so it gets a placeholder instead of the user's URL.
         credentials = f"{quote(login.username, safe='')}:{quote(login.password.expose(), safe='')}"
         self._connection = aiormq.Connection(f"amqp://{credentials}@broker.invalid/?name=Relay", transport_factory=self)
         self._connection.vhost = exchange.vhost
-        # If this queue is full, aiormq drops its reply to a channel's closing. The number of channels bounds it.
+        # Use an unbounded queue, because aiormq drops its reply to a channel's closing if the queue is full. The number
+        # of channels limits its length in practice.
         self._connection.write_queue = asyncio.Queue()
         self._free_channels: asyncio.LifoQueue[int] = asyncio.LifoQueue()
         self._last_channel = 0
         self._transport: asyncio.Transport | None = None
         # The tasks that have reserved a channel.
         self._channel_holders: set[asyncio.Task[SendResult]] = set()
-        # Those whose attempts ended during an alarm. RabbitMQ still reads their messages afterward.
+        # The channel holders whose attempts gave up during an alarm. RabbitMQ still reads their messages afterward.
         self._abandoned: set[asyncio.Task[SendResult]] = set()
-        # These bound what the server can send: the size of the messages in flight, which it may return, and the
-        # received bytes that no finished message accounts for.
-        self._returnable_bytes = self._unexplained_bytes = 0
+        # `note_received` compares the next two counts, to limit how much the server can send.
+        self._returnable_bytes = 0  # The size of the messages in flight, which the server may send back.
+        self._unexplained_bytes = 0  # The received bytes that no finished message accounts for.
         self._opening = asyncio.create_task(self._open())
 
     @property
@@ -130,7 +138,7 @@ class _Session(aiormq.TransportFactory):
         return reader, asyncio.StreamWriter(self._transport, protocol, reader, asyncio.get_running_loop())
 
     async def publish(self, message: Message, *, patience: float) -> SendResult:
-        """Publish a message. If an alarm blocks it after `patience` seconds, return a throttled result.
+        """Publish a message. If an alarm still blocks it after `patience` seconds, return a throttled result.
 
         The dispatcher handles every other timeout.
         """
@@ -140,8 +148,8 @@ class _Session(aiormq.TransportFactory):
             if not sending.done() and await self._is_blocked():
                 if sending in self._channel_holders:
                     self._abandoned.add(sending)
-                if not sending.done():
-                    return self._alarm()
+                if not sending.done():  # It may have finished during the check for an alarm.
+                    return self._alarm_result()
             return await sending
         finally:
             if sending not in self._abandoned:
@@ -158,7 +166,9 @@ class _Session(aiormq.TransportFactory):
         self._channel_holders.add(task)
         try:
             channel = await self._channel(number)
-            return self._alarm() if task in self._abandoned else await self._publish_on(channel, message)
+            if task in self._abandoned:  # The attempt gave up while the channel was opening.
+                return self._alarm_result()
+            return await self._publish_on(channel, message)
         except exceptions.ChannelClosed as error:
             return channel_failure(error)
         except (Exception, asyncio.CancelledError) as error:
@@ -172,6 +182,7 @@ class _Session(aiormq.TransportFactory):
             self._free_channels.put_nowait(number)
 
     async def _is_blocked(self) -> bool:
+        """Return whether an alarm blocks the open connection. aiormq's `ready` waits for as long as one does."""
         try:
             async with asyncio.timeout(0):
                 await self._connection.ready()
@@ -179,7 +190,7 @@ class _Session(aiormq.TransportFactory):
             return self._connection.is_opened
         return False
 
-    def _alarm(self) -> SendResult:
+    def _alarm_result(self) -> SendResult:
         return results.throttled(f"RabbitMQ is blocking publishers because of an alarm: {self.notices.block_reason}")
 
     def _explain(self, error: BaseException) -> SendResult:
@@ -193,6 +204,7 @@ class _Session(aiormq.TransportFactory):
         return results.misconfigured(reason) if is_misconfigured else results.unavailable(reason)
 
     def note_received(self, data: bytes) -> None:
+        """Read RabbitMQ's reasons from incoming bytes, and drop the connection if the server sends too much."""
         self.notices.feed(data)
         self._unexplained_bytes += len(data)
         if self._unexplained_bytes > self._returnable_bytes + MAX_UNEXPECTED_BYTES:
@@ -237,7 +249,8 @@ class _Session(aiormq.TransportFactory):
         exchange = self._exchange
         key = message.event_type if exchange.routing_key is None else exchange.routing_key
         # An unroutable message comes back whole. Allow 1% for framing, and one frame for its headers.
-        returnable, explained = len(message.body) * 101 // 100 + MIN_FRAME_BYTES, REPLY_BYTES
+        returnable = len(message.body) * 101 // 100 + MIN_FRAME_BYTES
+        explained = REPLY_BYTES  # The received bytes that this message accounts for.
         self._returnable_bytes += returnable
         try:
             await channel.basic_publish(
@@ -247,7 +260,7 @@ class _Session(aiormq.TransportFactory):
                 properties=_properties(message),
                 mandatory=True,
             )
-        except exceptions.PublishError:
+        except exceptions.PublishError:  # The message came back.
             explained = returnable
             if not exchange.name:
                 return results.misconfigured(f"NO_ROUTE - the queue '{key}' does not exist; create it")

@@ -7,13 +7,15 @@ import re
 _HEADER_BYTES = 7
 """A frame starts with its type (1 byte), channel (2) and payload size (4). One more byte follows the payload."""
 
-# A method frame on channel 0, which is connection.close (10, 50) or connection.blocked (10, 60), up to its text.
+# Matches a connection.close or connection.blocked frame, up to the start of its reason text. The parts are: frame type
+# 1 (a method), channel 0, the payload size, class 10, either method 50 (close) with a reply code or method 60
+# (blocked), and the text's length.
 _NOTICE = re.compile(rb"\x01\0\0.{4}\0\x0a\0(?:(?P<close>\x32..)|\x3c)(?P<length>.)", re.DOTALL)
 _CHANNEL_LIMIT = re.compile(r"number of channels opened .* limit of \((\d+)\)")
 
 
 class Notices:
-    """The latest reasons in one connection's incoming bytes. The caller bounds the size of a frame."""
+    """A parser that keeps the latest close and block reasons of one connection. The caller must limit frame sizes."""
 
     def __init__(self) -> None:
         self.close_reason = self.block_reason = ""
@@ -26,11 +28,17 @@ class Notices:
         return int(found[1]) if found else None
 
     def feed(self, data: bytes) -> None:
+        """Parse received bytes. An incomplete frame is kept until the next call."""
         unread = self._unread
         unread += data
-        while len(unread) >= (size := _HEADER_BYTES + int.from_bytes(unread[3:_HEADER_BYTES]) + 1):
+        while True:
+            payload_size = int.from_bytes(unread[3:_HEADER_BYTES])
+            size = _HEADER_BYTES + payload_size + 1
+            if len(unread) < size:
+                return
             if notice := _NOTICE.match(unread, 0, size):
-                text = unread[notice.end() : notice.end() + notice["length"][0]].decode(errors="replace")
+                start, length = notice.end(), notice["length"][0]
+                text = unread[start : start + length].decode(errors="replace")
                 if notice["close"]:
                     self.close_reason = text
                 else:

@@ -1,7 +1,7 @@
 """Decide whether a request comes from this machine's user, who has full access until Relay has an API key.
 
 A connection from loopback does not prove that. A tunnel or a proxy connects from there for its visitors, and a
-malicious website can make a local browser do so (CSRF and DNS rebinding). Their requests differ only in their headers.
+malicious website can make a local browser do so (CSRF and DNS rebinding). Only the headers reveal these requests.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ _RESERVED_ZONES = (*_LOOPBACK_ZONES, ".internal", ".test")
 """Zones that do not exist in public DNS (RFC 6761, section 6; ICANN resolution 2024.07.29.06)."""
 
 _PRIVATE_NETWORKS = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7")))
-"""A container or a virtual machine reaches its host's loopback at such an address."""
+"""Private address ranges. A container or a virtual machine reaches its host's loopback through such an address."""
 
 _SAME_ORIGIN_VALUES = frozenset({b"same-origin", b"none"})
 """The `Sec-Fetch-Site` values that mean the request came from one of Relay's pages, or the user entered the URL."""

@@ -72,7 +72,7 @@ async def docs(request: Request) -> Response:
 
 
 def _render_once(request: Request, name: str, render: Callable[[], bytes]) -> bytes:
-    """Keep a body in the application's state. Anyone can request it, and rendering takes many milliseconds."""
+    """Render a body on first use and cache it, because anyone can request it and rendering takes many milliseconds."""
     if not hasattr(request.app.state, name):
         setattr(request.app.state, name, render())
     body: bytes = getattr(request.app.state, name)
@@ -92,7 +92,7 @@ def _page(document: Mapping[str, Any], base: str) -> Iterator[str]:
     yield f"<main><h1>{title} {escape(info['version'])}</h1><p>{_text(info['description'])}</p>"
     yield f'<p>OpenAPI document: <a href="/openapi.json">/openapi.json</a></p>{_CREDENTIALS}'
     for section in SECTIONS:
-        if section.former_anchor:
+        if section.former_anchor:  # Old links to the section keep working.
             yield f'<div id="tag-{section.former_anchor}"></div>'
         yield f'<h2 id="tag-{section.anchor}">{section.title}</h2><p>{_text(section.description)}</p>'
         for method, path, operation in section.operations(document):

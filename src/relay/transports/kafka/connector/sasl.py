@@ -18,17 +18,18 @@ MIN_ITERATIONS, MAX_ITERATIONS = 4096, 16384
 """Kafka's own limits for SCRAM. Fewer iterations weaken the proof, and more would let a server waste Relay's CPU."""
 
 USABLE_SESSION_SHARE = 0.8
-"""A broker drops a session that has expired, so Relay logs in again on a new connection before that."""
+"""Relay replaces a connection after this share of its session's lifetime, because a broker drops an expired session."""
 
 
 class Attempt(NamedTuple):
-    """The deadline of the attempt that needs a connection, and its time in Unix seconds."""
+    """The delivery attempt that needs a connection. `timestamp` is its time in Unix seconds."""
 
     deadline: float
     timestamp: int
 
 
 LogIn = Callable[[Connection, Broker, Attempt], Awaitable[None]]
+"""A function that logs in on a new connection. Only a login with a token needs the `Attempt`."""
 
 
 class _BoundedScram(ScramAuthenticator):  # type: ignore[misc]  # aiokafka has no type annotations
@@ -49,6 +50,7 @@ async def log_in_with_password(login: Login, connection: Connection, _broker: Br
         sasl_plain_password=login.password.expose(),
         sasl_mechanism=login.mechanism.value,
     )
+    # A failure is reported as "cannot read or verify its SCRAM messages".
     with reading("or verify its SCRAM messages"):
         challenge = await exchange(connection, scram.first_message())
         await asyncio.to_thread(scram.process_server_first_message, challenge.decode())
@@ -59,10 +61,12 @@ async def log_in_with_password(login: Login, connection: Connection, _broker: Br
 async def choose_mechanism(connection: Connection, mechanism: str) -> None:
     handshake = await connection.request(SaslHandShakeRequest(mechanism))
     offered = ", ".join(map(str, handshake.enabled_mechanisms or ()))
-    check_code(handshake.error_code, offered and f"the broker offers {offered}")
+    error_message = f"the broker offers {offered}" if offered else ""
+    check_code(handshake.error_code, error_message)
 
 
 async def exchange(connection: Connection, message: str) -> bytes:
+    """Send a SASL message and return the reply. If the session will expire, schedule the connection's retirement."""
     response = await connection.request(SaslAuthenticateRequest(message.encode()))
     check_code(response.error_code, response.error_message)
     if response.API_VERSION > 0 and response.session_lifetime_ms > 0:
