@@ -77,14 +77,15 @@ def keyboard(
     keys = Keyboard(sys.stdin.fileno() if sys.stdin.isatty() else None)
 
     def take_default_action(number: int, _: FrameType | None) -> None:
+        """Restore the terminal, then let the signal end or suspend the process."""
         keys.release()
         signal.signal(number, signal.SIG_DFL)
         signal.raise_signal(number)
         # Only a suspended process gets here, when it resumes.
         signal.signal(number, take_default_action)
-        capture()
+        capture_if_allowed()
 
-    def capture() -> None:
+    def capture_if_allowed() -> None:
         if keys.is_active or not allows_background:
             keys.capture()
 
@@ -94,7 +95,7 @@ def keyboard(
             new_handler = _interrupt if number in interrupts else take_default_action
             previous_handlers[number] = signal.signal(number, new_handler)
     try:
-        capture()
+        capture_if_allowed()
         yield keys
     finally:
         keys.release()

@@ -35,10 +35,9 @@ _OTHER_FLAGS = {
     "endpoint_defaults": "--endpoint-defaults",
     "notification_emails": "--notification-email",
 }
-FIELD_OPTIONS = _OTHER_FLAGS | {
-    f"limits/{name}" if name in LIMITS else name: setting.flag for name, setting in SETTINGS.items()
-}
-"""The flag that an error names instead of each request field."""
+_SETTING_FLAGS = {(f"limits/{name}" if name in LIMITS else name): setting.flag for name, setting in SETTINGS.items()}
+FIELD_OPTIONS = _OTHER_FLAGS | _SETTING_FLAGS
+"""Maps each request field to its flag, so that an API error can name the flag."""
 
 
 def _flags_in(section: str) -> list[str]:
@@ -52,7 +51,7 @@ HELP_SECTIONS = {
     "Advanced": ["--endpoint-defaults", *_flags_in("advanced"), "--metadata"],
     f"{OWN_SIGNATURE} of new endpoints": ["--hmac-*", "--event-*-header"],
 }
-"""The flags under the headings of the console's form."""
+"""The flags under each heading of `--help`. The groups follow the console's form."""
 
 
 def _declared_option(setting: Setting) -> Callable[[Any], Any]:
@@ -105,14 +104,17 @@ _NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas"} | {
 
 def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
     """Add the options for a tenant's settings, in the order of `TenantConfig`."""
-    names = _OPTIONS.keys() - (_NOT_FOR_CUSTOMERS if for_customer else ())
+    names = set(_OPTIONS)
+    if for_customer:
+        names -= _NOT_FOR_CUSTOMERS
     return options(*(_OPTIONS[field.name] for field in fields(TenantConfig) if field.name in names))
 
 
 def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]] = dict) -> dict[str, Any]:
     """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed.
 
-    `current_hmac` fetches the default signature format, into which the `--hmac-*` flags are merged.
+    `current_hmac` fetches the default signature format, into which the `--hmac-*` flags are merged. If you omit it,
+    that format is empty.
     """
     body = {}
     for name, value in given.items():
@@ -126,7 +128,7 @@ def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str,
             body["endpoint_defaults"] = json.loads(body["endpoint_defaults"])
         except (ValueError, RecursionError):
             raise click.BadParameter("It is not valid JSON.", param_hint="--endpoint-defaults") from None
-    _add_format(body, read_hmac(given), current_hmac)
+    _add_signature_format(body, read_hmac(given), current_hmac)
     if body.get("notification_emails") == ("none",):
         body["notification_emails"] = []
     for name, setting in SETTINGS.items():
@@ -150,16 +152,18 @@ def _parse(setting: Setting, text: str) -> object:
     return parse_number(text)
 
 
-def _add_format(body: dict[str, Any], hmac: dict[str, Any], current_hmac: Callable[[], dict[str, str]]) -> None:
+def _add_signature_format(
+    body: dict[str, Any], hmac: dict[str, Any], current_hmac: Callable[[], dict[str, str]]
+) -> None:
     """Move the flags of a signature format into the body's `endpoint_defaults`."""
-    own_format = {}
+    format_defaults = {}
     for name in _EVENT_HEADERS:
         if name in body:
-            own_format[name] = body.pop(name) or None  # An empty value removes the default.
+            format_defaults[name] = body.pop(name) or None  # An empty value removes the default.
     if hmac:
-        own_format["hmac"] = current_hmac() | hmac
-    if own_format:
+        format_defaults["hmac"] = current_hmac() | hmac
+    if format_defaults:
         defaults = body.get("endpoint_defaults", {})
-        if not isinstance(defaults, dict) or defaults.keys() & own_format:
+        if not isinstance(defaults, dict) or any(name in defaults for name in format_defaults):
             raise click.UsageError("Set each default either in the object --endpoint-defaults or with its own flags.")
-        body["endpoint_defaults"] = defaults | own_format
+        body["endpoint_defaults"] = defaults | format_defaults

@@ -3,8 +3,8 @@
 Each signal is shown with its status, normal range and thresholds, using the same labels as the console. If the signals
 are unavailable, the reason is shown and the command continues.
 
-The API calls a signal's status its `verdict`, and its thresholds `marks`. `page` means critical. A limited backlog is
-one that an endpoint's own rate or concurrency limit causes.
+The API calls a signal's status its `verdict`, and its thresholds `marks`. The status `page` means critical. "Inflow"
+means new dead letters. A limited backlog is one that an endpoint's own rate or concurrency limit causes.
 """
 
 from __future__ import annotations
@@ -43,6 +43,7 @@ MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
 
 MAX_BACKLOGS, MAX_PROBLEMS = 2, 3
+"""The maximum numbers of limited backlogs and of problems that are listed."""
 
 _SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
 _PROBLEM_NAMES: tuple[str, ...] = ("problems", "problems_incomplete")
@@ -69,8 +70,10 @@ class _Signals(TypedDict, total=False):
 class SignalsView:
     """The signals returned by the API, or the reason that they are unavailable.
 
-    `totals` is an organization's response with its customers included. The signals and the JSON output have
-    only its own `values`, so that a customer's failure is not reported as the organization's.
+    `values` holds the tenant's own signals. If they are unavailable, `missing` holds the reason.
+
+    For an organization, `totals` holds a second response that includes its customers. The table and the JSON output
+    use only `values`, so that a customer's failure is not reported as the organization's.
     """
 
     values: _Signals | None = None
@@ -93,7 +96,7 @@ class SignalsView:
             if "customers_unmeasured" in self.values:
                 yield escaped_text("No dispatcher has measured your customers yet.")
             if self.totals:
-                yield from _backlog(self.totals)
+                yield from _organization_totals(self.totals)
             yield from _table(self.values)
         yield escaped_text("")
 
@@ -126,27 +129,27 @@ def _parse_signals(response: object) -> SignalsView:
     return SignalsView(cast("_Signals", values))
 
 
-def _command(backlog: LimitedBacklogShown) -> ShellCommand:
+def _suggested_command(backlog: LimitedBacklogShown) -> ShellCommand:
     return ShellCommand(with_uid(backlog["command"], backlog["tenant"], backlog.get("tenant_uid")))
 
 
 def _problems(signals: _Signals) -> Iterator[RenderableType]:
-    """List the problems and the limited backlogs. A limit follows its endpoint's problem, as part of that entry."""
+    """List the problems, then the limited backlogs. If an endpoint has both, its backlog goes under its problem."""
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
-    limits: dict[str | None, LimitedBacklogShown] = {
+    unlisted_backlogs: dict[str | None, LimitedBacklogShown] = {
         backlog["endpoint_id"]: backlog for backlog in backlogs[:MAX_BACKLOGS]
     }
     for problem in problems[:MAX_PROBLEMS]:
         yield escaped_text(f"! {problem['title']}", "bold yellow")
-        if backlog := limits.pop(problem["subject_id"], None):
+        if backlog := unlisted_backlogs.pop(problem["subject_id"], None):
             yield escaped_text(f"  {backlog['text']}")
-            yield _command(backlog)
+            yield _suggested_command(backlog)
     if len(problems) > MAX_PROBLEMS or "problems_incomplete" in signals:
         yield escaped_text("  Check for more problems: relay doctor")
-    for backlog in limits.values():
+    for backlog in unlisted_backlogs.values():
         tenant = uid_or(backlog["tenant_name"], backlog.get("tenant_uid"))
         yield escaped_text(f"! {tenant} / {backlog['consumer']}: {backlog['text']}", "bold yellow")
-        yield _command(backlog)
+        yield _suggested_command(backlog)
     if len(backlogs) > MAX_BACKLOGS:
         yield escaped_text(f"  and {len(backlogs) - MAX_BACKLOGS} more: relay top --json")
 
@@ -157,7 +160,7 @@ def _customers(customers: CustomersShown) -> RenderableType:
     return escaped_text(f"{wording.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 
-def _backlog(totals: SignalsShown) -> Iterator[RenderableType]:
+def _organization_totals(totals: SignalsShown) -> Iterator[RenderableType]:
     depth = totals["depth"]
     counts = [_capped_count(depth["pending"], depth["counted_up_to"], "pending")]
     if scheduled := depth.get("scheduled"):
@@ -178,7 +181,7 @@ def _capped_count(count: int, cap: int, label: str) -> str:
 
 def _table(signals: _Signals) -> Iterator[RenderableType]:
     commit, oldest, inflow = signals["commit_latency"], signals["oldest_open_receipt"], signals["dead_letter_inflow"]
-    endpoints = sorted(inflow["data"], key=_most_severe_first)
+    endpoints = sorted(inflow["data"], key=_severity_rank)
     commit_status = wording.TOO_FEW_EVENTS if wording.is_commit_inconclusive(commit) else _status(commit["verdict"])
     rows = [
         (f"{wording.COMMIT} p99", commit_status, *_duration_cells(commit["p99_seconds"], commit)),
@@ -195,7 +198,7 @@ def _table(signals: _Signals) -> Iterator[RenderableType]:
         yield escaped_text("The oldest open receipt is a customer's, so it is at most a warning.")
 
 
-def _most_severe_first(endpoint: InflowShown) -> int:
+def _severity_rank(endpoint: InflowShown) -> int:
     return {"page": 0, "warn": 1}.get(endpoint["verdict"], 2)
 
 
@@ -204,12 +207,12 @@ def _status(verdict: SignalVerdict) -> Text:
 
 
 def _duration_cells(seconds: float | None, signal: CommitShown | OldestOpenShown) -> list[str | None]:
-    normal = _normal(signal["normal"], wording.format_seconds)
+    normal = _normal_range(signal["normal"], wording.format_seconds)
     return _number_cells(seconds, normal, signal["marks"], wording.format_seconds)
 
 
 def _inflow_heading(inflow: DeadLetterInflowShown) -> tuple[object, ...]:
-    """Return the row above the endpoints' rows. It has a value only if there are none."""
+    """Return the row above the endpoints' rows. Its `now` cell is 0 if there are no such rows, and otherwise empty."""
     value = None if inflow["data"] else 0
     cells = _number_cells(value, None, inflow["marks"], wording.format_dead_letters)
     return (_INFLOW, _status(inflow["verdict"]), *cells)
@@ -217,7 +220,7 @@ def _inflow_heading(inflow: DeadLetterInflowShown) -> tuple[object, ...]:
 
 def _inflow_row(endpoint: InflowShown, default_marks: MarksShown) -> tuple[object, ...]:
     marks = wording.inflow_thresholds(endpoint, default_marks)
-    normal = _normal(endpoint["normal"], wording.format_dead_letters)
+    normal = _normal_range(endpoint["normal"], wording.format_dead_letters)
     cells = _number_cells(endpoint["letters"], normal, marks, wording.format_dead_letters)
     return (f"  {endpoint['consumer'] or wording.NO_ROUTE}", _status(endpoint["verdict"]), *cells)
 
@@ -233,7 +236,7 @@ def _number_cells(
     return [cell(value), normal, cell(marks["warn"]), cell(marks["page"])]
 
 
-def _normal(normal: NormalShown | None, formatter: Callable[[float], str]) -> str:
+def _normal_range(normal: NormalShown | None, formatter: Callable[[float], str]) -> str:
     return wording.NOT_KNOWN_YET if normal is None else _with_commas(wording.normal_range(normal, formatter))
 
 

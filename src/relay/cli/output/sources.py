@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 MAX_ENDPOINT_ROWS = 20
 
 _DEFAULTS = {"tenant": DEFAULT_TENANT, "keep_rejected": True, "by_customer": False}
+"""The default values of a source's fields."""
 
 
 class EndpointRow(NamedTuple):
@@ -71,10 +72,11 @@ def print_source(
     has_rejections: bool,
 ) -> None:
     """Print a source, and the health of `endpoints`. Only a vendor source has a `setup`."""
+    # Setting a field to None hides it.
     fields: dict[str, object] = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
     fields["endpoints"] = ", ".join(endpoint["name"] for endpoint in source.get("endpoints", ()))
     if setup is not None:
-        summary = _summary(source, setup)
+        summary = _vendor_summary(source, setup)
         fields = summary | {name: value for name, value in fields.items() if name not in summary}
     if not streams.is_live_terminal:
         fields = {name: value for name, value in fields.items() if value}
@@ -94,9 +96,10 @@ def _print_health(streams: Streams, endpoints: Sequence[EndpointRow]) -> None:
     columns = ("endpoint", "state", "last error", "pending", "dead letters")
     streams.line("")
     show(streams, table(columns, rows, optional=("last error",), shorten=("endpoint", "last error")))
-    if more := len(endpoints) - len(rows):
+    more = len(endpoints) - len(rows)
+    if more:
         streams.line(f"{more:,} more are not shown. To list all endpoints, run `{suggest('endpoints', 'list')}`.")
-    first = endpoints[0].endpoint  # Unhealthy endpoints come first.
+    first = endpoints[0].endpoint  # The caller puts unhealthy endpoints first.
     if not is_healthy(first):
         command = suggest("endpoints", "show", first["name"])
         streams.line(printable(f"{first['name']} needs attention. For the cause, run `{command}`."))
@@ -126,6 +129,7 @@ def _print_not_kept(streams: Streams, not_kept: RejectionsNotKept | None) -> Non
 
 
 def print_retried(streams: Streams, source: str, counts: Mapping[str, int], not_kept: RejectionsNotKept | None) -> None:
+    """Print the results of retrying a source's kept rejections."""
     show(streams, key_values((name, str(count)) for name, count in counts.items()))
     _print_not_kept(streams, not_kept)
     if counts["rejected"]:
@@ -142,7 +146,7 @@ def _rejection_remedies(source: str) -> str:
     )
 
 
-def _summary(source: SourceShown, setup: Setup) -> dict[str, object]:
+def _vendor_summary(source: SourceShown, setup: Setup) -> dict[str, object]:
     """Return the fields that a vendor source shows first."""
     event, duplicate = source["last_event"], source.get("last_duplicate")
     endpoints = ", ".join(endpoint["name"] for endpoint in setup.subscribers) or "none"
@@ -175,6 +179,7 @@ def _describe_duplicate(duplicate: SourceLastDuplicate) -> str:
 
 
 def _next_steps(source: SourceShown, setup: Setup, has_rejections: bool) -> Iterator[str]:
+    """Yield a paragraph of advice for each thing that the user still has to do for a vendor source."""
     provider = setup.provider
     if not source["last_event"]:
         yield provider.setup_help
@@ -189,7 +194,10 @@ def _next_steps(source: SourceShown, setup: Setup, has_rejections: bool) -> Iter
         yield f"To see the rejected requests that you can retry, run `{command}`."
     elif source["last_rejection"] and not source.get("keep_rejected"):
         yield "This source does not keep rejected requests. Resend them from the vendor if it does not retry."
-    if not setup.subscribers and not setup.is_partial and source.get("type_prefix") != HEARTBEAT_PREFIX:
+    # A partial setup has checked only some endpoints, so one of the others may subscribe.
+    has_no_subscribers = not setup.subscribers and not setup.is_partial
+    is_heartbeat = source.get("type_prefix") == HEARTBEAT_PREFIX  # It only shows that a job runs, so needs no endpoint.
+    if has_no_subscribers and not is_heartbeat:
         command = suggest("sources", "update", source["name"], "--forward-to", "URL")
         yield f"To deliver its events, run `{command}`, or subscribe an existing handler to `{setup.pattern}`."
         if source["last_event"]:

@@ -52,13 +52,13 @@ async def load_charts(visit: PageVisit, endpoint_id: UUID | None = None) -> Char
     selected = visit.query(RANGE) or "1h"
     if selected not in _RANGES:
         raise bad_filter(RANGE, f"Use one of {', '.join(_RANGES)}.")
-    period, name, interval = _RANGES[selected]
+    period, period_label, interval = _RANGES[selected]
     counts = await read_attempt_counts(visit.client, period, endpoint_id)
     urls = {key: f"{visit.request.url.path}?{RANGE}={key}#charts" for key in _RANGES}
     return Charts(
         url=urls[selected],
         links=[(urls[key], label) for key, (_, label, _) in _RANGES.items()],
-        period=name.removeprefix("1 "),
+        period=period_label.removeprefix("1 "),  # "1 hour" becomes "hour".
         interval=interval,
         points=[_point(at, in_interval) for at, in_interval in counts.items()],
         total=_total(counts),

@@ -77,8 +77,8 @@ class BenchEnvironment:
     async def usage_with(self, cpu: Mapping[str, float], health: HealthStore) -> ResourceUsage:
         """Sample the resource usage of the database and the whole machine. `cpu` adds other components' CPU times."""
         wal = await health.wal_stats()
-        servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_cpu_seconds()}
-        return ResourceUsage(time.monotonic(), {**cpu, **servers}, wal)
+        shared_cpu = {POSTGRES: self.postgres_seconds(), MACHINE: machine_cpu_seconds()}
+        return ResourceUsage(time.monotonic(), {**cpu, **shared_cpu}, wal)
 
     @contextlib.asynccontextmanager
     async def database(self, size: int = 1) -> AsyncIterator[Database]:

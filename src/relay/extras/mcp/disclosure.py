@@ -1,4 +1,4 @@
-"""Mask, truncate or withhold the text that an AI assistant sees and that Relay did not write.
+"""Mask, truncate or withhold text from outside Relay before an AI assistant sees it.
 
 The tools never select a field that holds a secret, and the dispatcher redacts an endpoint's credentials from its
 responses. This module masks the secrets that were copied elsewhere, such as into a name or a payload. It finds them by
@@ -30,6 +30,8 @@ TRUNCATED = "[truncated]"
 
 _EXCERPT_MARGIN = 40
 _MAX_SECRET_LENGTH = 4096
+"""How far beyond the visible text to look, so that a secret that crosses its edge is still recognized."""
+
 _MIN_HOST_TOKEN_LENGTH = 15
 
 _URL = re.compile(r"""https?://[^\s"'<>\\]+""")
@@ -47,15 +49,19 @@ _CREDENTIALS = (
 )
 # A JSON string. It is an object's key if `colon` follows.
 _JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"(?P<colon>:)?')
+# A receipt ID in parentheses.
 _RECEIPT_ASIDE = re.compile(r"\(rcp_[0-9a-f]{32}\)")
 # Relay's own descriptions of endpoint limits.
 _LIMIT = re.compile("|".join(map(re.escape, LIMIT_DESCRIPTIONS.values())))
-# From the first quote or parenthesis to the last one, or to the end if it is never closed.
+# These match from the first quote or parenthesis to the last one, or to the end of the text if it is never closed.
 _QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)", re.DOTALL))
 
 
 class Disclosure:
-    """The rules for one tool call. Without `payloads`, it withholds all text that can quote a payload or a response."""
+    """The masking for one tool call, with the secrets that it has learned so far.
+
+    `payloads` is the flag `--payloads`. Without it, all text that can quote a payload or a response is withheld.
+    """
 
     def __init__(self, api_key: str | None, *, payloads: bool) -> None:
         self.payloads = payloads
@@ -66,16 +72,20 @@ class Disclosure:
         """Mask an HTTP URL's credentials wherever they appear later."""
         if url is None or not _URL.match(url):
             return
-        parts, public = urlsplit(url), mask_tokens(url)
-        tokens = [token for token in url_credentials(url) if token not in public]
+        parts, masked_url = urlsplit(url), mask_tokens(url)
+        tokens = [token for token in url_credentials(url) if token not in masked_url]
         # Some services put a token in the hostname's first label.
         label = (parts.hostname or "").partition(".")[0]
         if len(label) >= _MIN_HOST_TOKEN_LENGTH and label.isalnum() and looks_random(label):
             tokens.append(label)
         self._secrets |= find_credentials(tokens)
+        # An export masks the end of a URL that may hold a token. Each segment of that part is a possible secret.
         address = url.partition("?")[0]
-        if (masked := mask_for_export(address)) != address:
-            self._possible_secrets |= find_credentials(address.removeprefix(masked.removesuffix(MASK)).split("/"))
+        exported = mask_for_export(address)
+        if exported != address:
+            visible_part = exported.removesuffix(MASK)
+            hidden_part = address.removeprefix(visible_part)
+            self._possible_secrets |= find_credentials(hidden_part.split("/"))
 
     def learn_query(self, query: str) -> None:
         """Mask the values in a vendor's query, which the dispatcher does not redact from a handler's response."""
@@ -101,7 +111,7 @@ class Disclosure:
         return self.text(mask_path(url) if _URL.match(url) else url)
 
     def filter(self, pattern: object) -> str | None:
-        """Return a filter's fields, operators and numbers. Mask its strings, because it can check for a token."""
+        """Return an endpoint's filter as JSON. Mask its string values, because a filter may compare with a token."""
         if not pattern:
             return None
         masked = _JSON_STRING.sub(_mask_unless_key, json.dumps(pattern))
@@ -120,9 +130,12 @@ class Disclosure:
         pattern = word if word.search(payload) else re.compile(re.escape(match))
         first = pattern.search(payload)
         start = max(0, first.start() - _MAX_SECRET_LENGTH) if first else 0
+        # Mask a window around the match, then search again. If the match is gone, it was part of a secret.
         masked = self.content(payload[start:], 2 * _MAX_SECRET_LENGTH) or ""
         found = pattern.search(masked)
-        return masked[max(0, found.start() - _EXCERPT_MARGIN) : found.end() + _EXCERPT_MARGIN] if found else None
+        if not found:
+            return None
+        return masked[max(0, found.start() - _EXCERPT_MARGIN) : found.end() + _EXCERPT_MARGIN]
 
     def diagnosis(self, text: str) -> str | None:
         """Return Relay's explanation of an event's state. Without `payloads`, withhold the errors that it quotes."""
@@ -135,7 +148,9 @@ class Disclosure:
         return line if line.isprintable() and self._mask(line) == line else None
 
     def _mask(self, text: str) -> str:
-        text = redact(Redactor(self._secrets).redact_text(text).replace("\\/", "/"))
+        """Mask the learned secrets, then everything that has the format of a secret."""
+        text = Redactor(self._secrets).redact_text(text)
+        text = redact(text.replace("\\/", "/"))  # JSON may escape the slashes of a URL.
         text = _URL.sub(lambda url: _mask_quoted_url(url[0]), text)
         for pattern in _CREDENTIALS:
             text = pattern.sub(lambda found: "".join(found.groups("")) + MASK, text)
@@ -151,10 +166,12 @@ def _printable(character: str) -> str:
 
 
 def _without_quotations(diagnosis: str) -> str:
-    """Replace the errors that a diagnosis puts in quotes or parentheses.
+    """Replace each error that a diagnosis puts in quotes or parentheses with its code, or with "details withheld".
 
-    An error can contain those characters too, so each kind extends from its first mark to its last.
+    An error can itself contain quotes and parentheses. Everything from the first quote to the last is therefore
+    replaced, and likewise for parentheses.
     """
+    # Hide Relay's own text from the search, so that it is not mistaken for an error.
     examined = _blank(_LIMIT, diagnosis)
     without_receipts = _blank(_RECEIPT_ASIDE, examined)
     if not re.search("[()]", without_receipts):  # The only parentheses are Relay's own, around receipt IDs.
@@ -163,7 +180,7 @@ def _without_quotations(diagnosis: str) -> str:
     spans = [match.span() for match in matches if match]
     result, position = "", 0
     for start, end in sorted(spans):
-        if start >= position:
+        if start >= position:  # Otherwise, this span overlaps the previous one and only extends it.
             replacement = error_code(diagnosis[start + 1 :]) or "details withheld"
             result += f"{diagnosis[position:start]}[{replacement}]"
         position = max(position, end)

@@ -113,12 +113,14 @@ def picker_value(text: str) -> str | None:
 def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tuple[str, list[tuple[str, str]]]]:
     """Group event types and their descriptions by a prefix such as `invoice.`. Types without one come first.
 
-    `shared` starts every type, such as `stripe.`, and is not a group by itself.
+    `shared` is a prefix that all of the types have, such as `stripe.`. It does not form a group by itself.
     """
     groups: dict[str, list[tuple[str, str]]] = {}
     for name, description in catalog:
-        prefix = None if name == NOTICE_TYPE else _TYPE_PREFIX.match(name, len(shared))  # No wildcard matches it.
-        groups.setdefault(name[: prefix.end()] if prefix else "", []).append((name, description))
+        # The type of notices joins no group, because no wildcard matches it.
+        match = None if name == NOTICE_TYPE else _TYPE_PREFIX.match(name, len(shared))
+        prefix = name[: match.end()] if match else ""
+        groups.setdefault(prefix, []).append((name, description))
     return sorted(groups.items())
 
 

@@ -87,15 +87,15 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
     targets = list(dict.fromkeys(urls)) or _default_urls(settings)
     if len(targets) > MAX_PROCESSES:
         raise click.UsageError(f"Cannot watch more than {MAX_PROCESSES} processes. Use Prometheus instead.")
-    sources = [ProcessMetrics(url) for url in targets]
+    processes = [ProcessMetrics(url) for url in targets]
     with open_scraper(targets) as scraper, connect(settings, TOTAL_TIMEOUT_SECONDS) as api:
         signals = follow_signals(api)
         if streams.is_live_terminal and not once and os.environ.get("TERM", "") not in DUMB_TERMINALS:
-            _watch(scraper, signals, sources, every, streams)
+            _watch(scraper, signals, processes, every, streams)
             return DONE
-        _sample(scraper, sources)
+        _sample(scraper, processes)  # Rates need two samples.
         time.sleep(every)
-        return _print(_sample(scraper, sources), next(signals), streams)
+        return _print(_sample(scraper, processes), next(signals), streams)
 
 
 def _default_urls(settings: Settings) -> list[str]:
@@ -108,35 +108,40 @@ def _default_urls(settings: Settings) -> list[str]:
     return [settings.url, f"http://[{host}]:{bind.port}" if ":" in host else f"http://{host}:{bind.port}"]
 
 
-def _sample(scraper: Scraper, sources: Sequence[ProcessMetrics]) -> Overview:
+def _sample(scraper: Scraper, processes: Sequence[ProcessMetrics]) -> Overview:
     results = scraper.scrape()
-    for source in sources:
-        result = results[source.url]
+    for process in processes:
+        result = results[process.url]
         if isinstance(result, ScrapeError):
-            source.record_failure(str(result))
+            process.record_failure(str(result))
         else:
-            source.record_sample(*result)
-    return build_overview(sources)
+            process.record_sample(*result)
+    return build_overview(processes)
 
 
-def _render(signals: SignalsView, snapshot: Overview) -> list[RenderableType]:
-    return [*signals.render(), *render_overview(snapshot, has_customers=signals.totals is not None)]
+def _render(signals: SignalsView, overview: Overview) -> list[RenderableType]:
+    return [*signals.render(), *render_overview(overview, has_customers=signals.totals is not None)]
 
 
-def _print(snapshot: Overview, signals: SignalsView, streams: Streams) -> int:
+def _print(overview: Overview, signals: SignalsView, streams: Streams) -> int:
     if streams.json:
-        streams.document(signals.document() | snapshot.document())
+        streams.document(signals.document() | overview.document())
     else:
-        show(streams, *_render(signals, snapshot))
-    for url, error in snapshot.away.items():
+        show(streams, *_render(signals, overview))
+    unreachable = overview.away
+    for url, error in unreachable.items():
         streams.note(
             f"Cannot read metrics from {url}: {error}. Start the process, or list the running ones with --metrics."
         )
-    return FAILED if snapshot.away else DONE
+    return FAILED if unreachable else DONE
 
 
 def _watch(
-    scraper: Scraper, signals: Iterator[SignalsView], sources: Sequence[ProcessMetrics], every: float, streams: Streams
+    scraper: Scraper,
+    signals: Iterator[SignalsView],
+    processes: Sequence[ProcessMetrics],
+    every: float,
+    streams: Streams,
 ) -> None:
     """Refresh the screen until the user presses q or a signal arrives."""
     with (
@@ -147,10 +152,10 @@ def _watch(
         ) as live,
     ):
         while True:
-            current_signals, snapshot = next(signals), _sample(scraper, sources)
+            current_signals, overview = next(signals), _sample(scraper, processes)
             header = escaped_text(
                 f"relay top  {datetime.now().astimezone():%H:%M:%S}  every {every:g} s, press q to quit", "bold"
             )
-            live.update(Group(header, escaped_text(""), *_render(current_signals, snapshot)), refresh=True)
+            live.update(Group(header, escaped_text(""), *_render(current_signals, overview)), refresh=True)
             if keys.quits_within(every):
                 return

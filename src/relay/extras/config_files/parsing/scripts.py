@@ -9,10 +9,14 @@ from relay.domain.transformations.script import MAX_CODE_LENGTH
 from relay.extras.config_files.parsing.yaml_text import Document
 
 _MAX_BYTES = 8 * MAX_CODE_LENGTH
+"""A loose limit on the file, because one character of the script can take several bytes."""
 
 
 def insert_scripts(document: Document, directory: Path) -> None:
-    """Replace each `file` with its `code`. Expand variables first, because JavaScript also uses `${name}`."""
+    """Replace each transformation's `file` with a `code` field that holds the file's text.
+
+    Call this after expanding the document's variables, because JavaScript also uses `${name}`.
+    """
     endpoints = document.value.get("endpoints")
     if not isinstance(endpoints, dict):
         return

@@ -70,13 +70,14 @@ class FairnessReport:
     def ratios(self) -> dict[str, dict[str, float]]:
         """Return how many times slower (p50 and p99) the healthy endpoints were with each kind of failing endpoint."""
         return {
-            name: {percentile: self._ratio(name, percentile) for percentile in ("p50", "p99")}
-            for name in ("hanging", "dead")
+            case: {percentile: self._ratio(case, percentile) for percentile in ("p50", "p99")}
+            for case in ("hanging", "dead")
         }
 
-    def _ratio(self, name: str, percentile: str) -> float:
+    def _ratio(self, case: str, percentile: str) -> float:
+        """Return the median ratio over the rounds. `case` names a field of `FairnessRound`."""
         by_round: list[float] = [
-            getattr(measured, name).arrived_ms[percentile] / max(measured.alone.arrived_ms[percentile], 0.001)
+            getattr(measured, case).arrived_ms[percentile] / max(measured.alone.arrived_ms[percentile], 0.001)
             for measured in self.rounds
         ]
         return round(statistics.median(by_round), 2)
@@ -100,15 +101,16 @@ def run(plan: FairnessPlan, on_progress: ProgressCallback) -> FairnessReport:
         refusing_url() as refused,
         _blackhole() as blackhole,
     ):
-        # c-ares reports `.onion` hostnames as nonexistent without querying a DNS server (RFC 7686).
-        dead = []
+        dead_urls = []
         for index in range(plan.dead):
-            unreachable_urls = (refused, blackhole, f"http://dead-{index}.onion/")
-            dead.append(unreachable_urls[index % len(unreachable_urls)])
-        beside_dead = BacklogSpec(tuple(dead), max(1, plan.owed // max(1, plan.dead)))
-        rounds = tuple(
-            asyncio.run(_round(plan, env, BacklogSpec((hanging,), plan.owed), beside_dead)) for _ in range(plan.rounds)
-        )
+            # The endpoints take turns among three kinds of failure. The DNS library, c-ares, reports `.onion` hostnames
+            # as nonexistent without querying a server (RFC 7686).
+            choices = (refused, blackhole, f"http://dead-{index}.onion/")
+            dead_urls.append(choices[index % len(choices)])
+        events_per_dead_endpoint = max(1, plan.owed // max(1, plan.dead))
+        dead_backlog = BacklogSpec(tuple(dead_urls), events_per_dead_endpoint)
+        hanging_backlog = BacklogSpec((hanging,), plan.owed)
+        rounds = tuple(asyncio.run(_round(plan, env, hanging_backlog, dead_backlog)) for _ in range(plan.rounds))
     return FairnessReport(plan, busy, os.cpu_count() or 1, rounds)
 
 
@@ -119,7 +121,8 @@ async def _round(plan: FairnessPlan, env: BenchEnvironment, hanging: BacklogSpec
     env.report(f"with a hanging endpoint that has {plan.owed:,} pending deliveries")
     beside_hanging = await measure(load, env, other_backlog=hanging)
     env.report(f"with {plan.dead} unreachable endpoints")
-    return FairnessRound(alone, beside_hanging, await measure(load, env, other_backlog=dead))
+    beside_dead = await measure(load, env, other_backlog=dead)
+    return FairnessRound(alone, beside_hanging, beside_dead)
 
 
 @contextlib.contextmanager
@@ -158,7 +161,7 @@ def text(report: FairnessReport) -> str:
             (f"{plan.dead} unreachable", measured.dead),
         )
         lines += [latency_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
-    lines.append(_outcome(report))
+    lines.append(_describe_totals(report))
     for name, key in (("the hanging endpoint", "hanging"), ("the unreachable endpoints", "dead")):
         lines.append(
             f"latency with {name}, relative to healthy endpoints alone: p50 {ratios[key]['p50']}, p99 "
@@ -168,7 +171,7 @@ def text(report: FairnessReport) -> str:
     return "\n".join(lines)
 
 
-def _outcome(report: FairnessReport) -> str:
+def _describe_totals(report: FairnessReport) -> str:
     results: list[SteadyResult] = []
     for test_round in report.rounds:
         results += (test_round.alone, test_round.hanging, test_round.dead)

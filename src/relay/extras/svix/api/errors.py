@@ -75,4 +75,6 @@ def translate(problem: Problem) -> SvixError:
 def _location(pointer: str) -> list[str]:
     """Convert a JSON Pointer such as `/event_types/0` to Svix's `["body", "eventTypes", "0"]`."""
     parts = pointer.split("/")[1:]
-    return ["body", *map(to_camel, parts[:1]), *parts[1:]]
+    if parts:
+        parts[0] = to_camel(parts[0])
+    return ["body", *parts]

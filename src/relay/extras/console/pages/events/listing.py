@@ -26,7 +26,7 @@ LIVE = "live"
 
 FILTERS = ("q", "state", "delivery_state", "type", "event_id", "customer", "source", "consumer", "since", "until")
 FIELDS = (*FILTERS, SCOPE, LIVE)
-"""The list's query parameters. `SCOPE` can leave out the events of an organization's customers."""
+"""The list's query parameters. With `scope=own`, an organization sees none of its customers' events."""
 
 PAGE_SIZE = 50
 
@@ -88,11 +88,11 @@ async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
     fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
     # Rows need their deliveries only to show the status at the selected endpoint.
     deliveries = MAX_DELIVERIES if fields["consumer"] else 0
-    params = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
-    params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
-    if params.customer is not None:
-        params.tenant = await find_customer(visit.organization_client, params.customer)
-    return params
+    query = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
+    query.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
+    if query.customer is not None:
+        query.tenant = await find_customer(visit.organization_client, query.customer)
+    return query
 
 
 def field_errors(rejection: ProblemError) -> dict[str, str]:

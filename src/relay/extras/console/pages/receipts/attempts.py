@@ -84,7 +84,8 @@ def _detail(attempt: AttemptShown) -> str:
 
 def _formatted(text: str) -> str:
     view = payloads.shown(text.encode(errors="replace"))
-    return (view.pretty or view.raw or view.hex or "") + ("" if view.is_whole else "\N{HORIZONTAL ELLIPSIS}")
+    formatted = view.pretty or view.raw or view.hex or ""
+    return formatted if view.is_whole else formatted + "\N{HORIZONTAL ELLIPSIS}"
 
 
 def _curl(attempt: AttemptShown, snapshot: ReceiptSnapshot) -> str | None:
@@ -92,8 +93,10 @@ def _curl(attempt: AttemptShown, snapshot: ReceiptSnapshot) -> str | None:
     request, body = attempt.request, snapshot.body
     if request is None or not request.body_is_payload:
         return None
-    data = f"{snapshot.receipt.receipt_id}.txt" if body is None or len(body) > MAX_INLINE_BYTES else body
-    return curl_command(request.method, request.url, request.headers, data)
+    if body is None or len(body) > MAX_INLINE_BYTES:
+        file_name = f"{snapshot.receipt.receipt_id}.txt"
+        return curl_command(request.method, request.url, request.headers, file_name)
+    return curl_command(request.method, request.url, request.headers, body)
 
 
 def _header_lines(headers: Mapping[str, str]) -> str:

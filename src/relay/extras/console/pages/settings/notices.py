@@ -21,11 +21,13 @@ from relay.web.public_url import base_url
 NOTICES = f"{PATH}/notices"
 
 _DELAY = "notify_after_seconds"
+"""The tenant's setting for how long a problem lasts before a notice is sent."""
 
 
 async def show(visit: PageVisit, errors: dict[str, str] | None = None, added: RecipientAdded | None = None) -> Response:
     notices = await service.read_notices(visit.client, base_url(visit.request.scope))
-    delay = field_text(_DELAY, (await tenants.get_tenant(visit.client, visit.caller.tenant)).notify_after_seconds)  # type: ignore[attr-defined] # a declared setting
+    tenant = await tenants.get_tenant(visit.client, visit.caller.tenant)
+    saved_delay = field_text(_DELAY, tenant.notify_after_seconds)  # type: ignore[attr-defined] # a declared setting
     return visit.page(
         "settings/notices.html",
         status=422 if errors else 200,
@@ -33,7 +35,7 @@ async def show(visit: PageVisit, errors: dict[str, str] | None = None, added: Re
         notices=notices,
         added=added,
         target=visit.form.text("target") if errors else "",
-        delay=visit.form.text(_DELAY) if visit.form.has(_DELAY) else delay,
+        delay=visit.form.text(_DELAY) if visit.form.has(_DELAY) else saved_delay,
         errors=errors or {},
     )
 
@@ -48,7 +50,8 @@ async def add(visit: PageVisit) -> Response:
         return await show(visit, form_errors(rejection, ("target", "secret")))
     try:
         await service.send_test_notice(visit.client, NoticeTest(target=added.id))
-    except ProblemError as rejection:  # The secret is shown only once, so no error page may hide it.
+    except ProblemError as rejection:
+        # Only this response shows the new recipient's secret, so an error page must not replace it.
         added.warnings.append(f"No test was sent. {rejection.problem.detail}")
     return await show(visit, added=added)
 
@@ -69,6 +72,7 @@ async def remove(visit: PageVisit) -> Response:
 async def save_delay(visit: PageVisit) -> Response:
     try:
         change = parse_body(TenantChange, {_DELAY: parse_field(_DELAY, visit.form.text(_DELAY))})
+        # `own_client` acts as the key's own tenant, so an organization can change a customer's setting.
         await tenants.change_tenant(visit.own_client, visit.caller.tenant, change)
     except ProblemError as rejection:
         return await show(visit, form_errors(rejection, (_DELAY,)))

@@ -1,6 +1,6 @@
 """List deliveries, show the request and responses of one, and resend it.
 
-`is_outage` tells a page that failures are probably due to an outage of the organization, not the customer's fault.
+`is_outage` is true if the failures probably come from an outage at the organization, and not from the customer.
 """
 
 from __future__ import annotations
