@@ -1,8 +1,11 @@
-"""Track when each endpoint is worth a claim.
+"""Track which endpoints the next claims should take deliveries from.
 
-An endpoint with due deliveries waits in `Turns` for its "turn", which is a visit by a claim. A new endpoint must first
-be "identified": the claimer looks up its tenant and health. An endpoint that still has deliveries after its turn goes
-to the back, or waits for a concurrency slot, for a later time, or for its rate limit's "tokens" to refill.
+An endpoint with due deliveries waits in `Turns` for its "turn", when a claim includes it. A new endpoint must first be
+"identified": the claimer looks up its "holder", which is its tenant and its health. Its "profile" is that holder and an
+expected payload size. Endpoints with the same profile wait in one "line".
+
+An endpoint that still has deliveries after its turn goes to the back of its line. It may instead have to wait for a
+concurrency slot, for a later time, or for the token bucket of its rate limit to refill.
 
 The rotation is only a hint. Its sizes are bounded, and the next scan of the queue finds any endpoint that was dropped.
 """
@@ -25,17 +28,20 @@ from relay.store.queue.scans import SCAN_SIZE, Ownership, ScanPage
 MAX_WAITING = 100_000
 """The limit on endpoints that wait for a later time, to be identified, or for a turn.
 
-A tenant that has no endpoint waiting for a turn can exceed it, up to twice the number.
+An endpoint that would start a new line can still wait for a turn, until twice this number are waiting.
 """
 
 RETRY_SECONDS = 0.010
 """Minimum time before revisiting an endpoint that yielded nothing, for example because its next delivery is locked."""
 
 CONTENDED_SECONDS = 0.003
-"""The same, after another dispatcher had locked an endpoint. Such locks last milliseconds."""
+"""Replaces `RETRY_SECONDS` if another dispatcher had locked an endpoint. Such locks last milliseconds."""
 
 MAX_REFILL_SECONDS = 0.7
-"""An endpoint whose tokens arrive within this time gets no earlier turn. A raised limit can take as long to apply."""
+"""If an endpoint's rate limit refills within this time, the endpoint gets no turn until then.
+
+A raised rate limit can therefore take this long to apply.
+"""
 
 
 class Rotation:
@@ -81,8 +87,9 @@ class Rotation:
         return list(islice(self._unidentified, SCAN_SIZE))
 
     def identify(self, endpoints: Iterable[UUID], ownership: Ownership, now: float) -> None:
-        """Give the endpoints a turn, or forget those that `ownership` does not list."""
+        """Record the result of looking up `endpoints`. Give a turn to those in `ownership`, and forget the others."""
         if ownership.holders:
+            # The lookup also says whether several tenants share the concurrency slots and the memory for payloads.
             for shares in (self._in_flight.slots, self._in_flight.payloads.shares):
                 shares.has_several_tenants = ownership.has_several_tenants
         self._queues.identify(ownership.holders, now)
@@ -91,7 +98,10 @@ class Rotation:
         self.add(ownership.holders, now, extra=SCAN_SIZE)
 
     def add(self, endpoints: Iterable[UUID], now: float, *, extra: int = 0) -> None:
-        """Give each endpoint a turn, unless it is already waiting for one. `extra` raises the size limit."""
+        """Give each endpoint a turn, unless it is already waiting for one. `extra` is added to the size limit.
+
+        Skip an endpoint that is waiting for a script worker or for its rate limit.
+        """
         turns, limit = self.turns, self._limit + extra
         for endpoint in endpoints:
             if endpoint in self._queues.awaiting_script or (self._refills and self.awaits_tokens(endpoint, now)):
@@ -117,7 +127,7 @@ class Rotation:
 
     def add_page(self, page: ScanPage, now: float) -> None:
         """Add the result of a scan. If `wants_page` is true, no due endpoint is dropped, so that none can starve."""
-        self.identify((), page.ownership, now)
+        self.identify((), page.ownership, now)  # The scan has already looked up the endpoints that are due now.
         for endpoint, seconds in page.due_in.items():
             if 0 < seconds <= self._horizon_seconds and not self.awaits_tokens(endpoint, now):
                 self._schedule(endpoint, now + seconds)
@@ -128,7 +138,10 @@ class Rotation:
         return self.turns.take(visits, batch, now)
 
     def pop_delayed(self, before: float) -> list[UUID]:
-        """Return endpoints that only this process's capacity has delayed since `before`, once per wait."""
+        """Return the endpoints that have waited for a turn since `before`, although their own limits allow a claim.
+
+        This process's capacity is the cause of such a delay. Each wait is returned only once.
+        """
         return [endpoint for endpoint in self.turns.pop_delayed(before, 2 * SCAN_SIZE) if endpoint not in self._full]
 
     def put_back(
@@ -147,15 +160,17 @@ class Rotation:
         means that another dispatcher had locked an endpoint.
         """
         for endpoint, (seconds, claimed, blocked_by, awaits_tokens) in remainders.items():
-            # The claim may report a full endpoint that this process would give more slots: a failing one that has
-            # slots for first attempts, or one with "credit" to exceed its concurrency limit.
+            # An endpoint is "full" at its concurrency limit. This process overrules the claim's report in two cases. A
+            # failing endpoint can have free slots for first attempts. An endpoint with "credit" may exceed its limit.
             is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY
             if is_full and claimed:
                 is_full = not self._queues.free_failing_slots(endpoint) and not self._queues.credit(endpoint, now)
             in_flight = busy.get(endpoint, 0) + claimed
             if awaits_tokens:
-                # The bucket refilled during the claim. If it holds only one token, any delay lowers the rate.
-                self._await_tokens(endpoint, seconds - (claim_seconds if claimed == 1 else 0), claimed, now)
+                # The token bucket kept refilling while the claim ran. If it holds only one token, any extra wait
+                # lowers the rate, so subtract the claim's duration.
+                already_waited = claim_seconds if claimed == 1 else 0
+                self._await_tokens(endpoint, seconds - already_waited, claimed, now)
             elif seconds > 0:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
@@ -174,7 +189,7 @@ class Rotation:
         if len(self._refills) >= self._limit:
             self._refills.clear()  # An endpoint that was dropped before its turn leaves an entry behind.
         if claimed > 1 and seconds < MAX_PAUSE_SECONDS:
-            # At such a rate, the claimer's pacing collects the tokens.
+            # The tokens arrive within the claimer's usual pause between batches, so no timer is needed.
             self._refills[endpoint] = now
             self.add([endpoint], now, extra=-self._limit // 2)
         else:
@@ -195,7 +210,8 @@ class Rotation:
             if self._scheduled.get(endpoint) == at:
                 del self._scheduled[endpoint]
                 if endpoint in self._refills:
-                    self._refills[endpoint] = now  # A scan's earlier timer may have replaced the refill's.
+                    # A scan may have set this timer earlier than the refill. End that wait, so that `add` accepts it.
+                    self._refills[endpoint] = now
                 self.add([endpoint], now)
         if self._full:
             freed = [endpoint for endpoint, limit in self._full.items() if self._queues.in_flight(endpoint) < limit]

@@ -6,6 +6,8 @@ No setting allows multicast, broadcast or the unspecified address.
 
 `allow_hosts` lists exceptions to the other rules. An entry matches the URL's own host and port, never an address that
 another hostname resolves to.
+
+A "special" range is a block of addresses that is not public, such as 10.0.0.0/8.
 """
 
 from __future__ import annotations
@@ -54,7 +56,10 @@ NEVER_ALLOWED = frozenset(
 """The address ranges that no setting can allow, because they do not identify a single receiver."""
 
 NEVER_ALLOWED_BY_HOST = NEVER_ALLOWED | {EgressRejectionReason.METADATA, EgressRejectionReason.TRANSITION}
-"""The address ranges that `allow_hosts` cannot allow. A transition address can stand for a metadata address."""
+"""The address ranges that `allow_hosts` cannot allow.
+
+An IPv6 transition address, as in NAT64 or 6to4, embeds an IPv4 address, which could be that of a metadata service.
+"""
 
 _LOCALHOST = IPv4Address("127.0.0.1")
 
@@ -103,7 +108,9 @@ def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
     target = parse_url(url)
     if isinstance(target, EgressRejection):
         return target
-    return _check_target(policy, target, _known_address(target), _check_scheme_and_port(policy, target)) or target
+    url_rejection = _check_scheme_and_port(policy, target)
+    rejection = _check_target(policy, target, _known_address(target), url_rejection)
+    return rejection or target
 
 
 def check_server(
@@ -114,9 +121,9 @@ def check_server(
     standard_ports: Collection[int],
     addresses: Iterable[str] | None = None,
 ) -> ParsedUrl | EgressRejection:
-    """Check a broker's `HOST:PORT` like a URL, with its `addresses` if they are resolved.
+    """Check a message broker's `HOST:PORT` by the rules for URLs. Return it as a URL, or return the rejection.
 
-    Its protocol's `standard_ports` are always allowed.
+    Pass `addresses` if its hostname has been resolved. Its protocol's `standard_ports` are always allowed.
     """
     target = parse_url(f"https://{server}/")
     if isinstance(target, EgressRejection) or target.path != "/":
@@ -152,6 +159,8 @@ def check_addresses(policy: EgressPolicy, target: ParsedUrl, addresses: Iterable
 def _check_resolved(
     policy: EgressPolicy, target: ParsedUrl, addresses: Iterable[str], url_rejection: EgressRejection | None
 ) -> EgressRejection | None:
+    """Return the rejection of the first blocked address, or None if all are allowed."""
+    # This initial value is returned only if there are no addresses.
     rejection: EgressRejection | None = EgressRejection(
         EgressRejectionReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record"
     )
@@ -165,13 +174,17 @@ def _check_resolved(
 def _check_target(
     policy: EgressPolicy, target: ParsedUrl, address: Address | None, url_rejection: EgressRejection | None
 ) -> EgressRejection | None:
-    """Apply the general rules, and then `allow_hosts`. `url_rejection` is that of the scheme or port."""
+    """Check a URL and one of its addresses by the general rules, and then let `allow_hosts` lift a rejection.
+
+    `url_rejection` is the result of checking the scheme and port. `address` is None if it is not known yet.
+    """
     address_rejection = None if address is None else _check_parsed_address(policy, address, target.port)
     rejection = url_rejection or address_rejection
     if rejection is None or policy.for_customer or policy.public_only:
         return rejection
     is_listed = target.host_and_port in policy.allow_hosts
     if address is not None:
+        # `allow_hosts` cannot lift these two rejections. For a listed host, report the address, not the scheme or port.
         special = classify(address)
         if special is not None and special.reason in NEVER_ALLOWED_BY_HOST:
             return (address_rejection or rejection) if is_listed else rejection
@@ -179,16 +192,16 @@ def _check_target(
             return _OWN_ADDRESS if is_listed else rejection
     if is_listed:
         return None
-    # Suggest `allow_hosts` first. A rejection's detail has the form "problem; remedy".
+    # Listing the host would help, so suggest that first. A rejection's detail has the form "problem; remedy".
     problem, _, other_remedy = rejection.detail.partition("; ")
     remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS and restart Relay"
     return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
 
 
-def _https_hint(policy: EgressPolicy, allowed: str) -> str:
-    """Name the setting that allows `allowed`. Omit it for a customer, because it weakens every tenant's protection."""
+def _https_hint(policy: EgressPolicy, insecure_option: str) -> str:
+    """Suggest turning off RELAY_REQUIRE_HTTPS. A customer gets no hint, because that weakens every tenant's safety."""
     is_for_team = not (policy.public_only or policy.for_customer)
-    return f"; set RELAY_REQUIRE_HTTPS=false to allow {allowed}" if is_for_team else ""
+    return f"; set RELAY_REQUIRE_HTTPS=false to allow {insecure_option}" if is_for_team else ""
 
 
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
@@ -215,6 +228,7 @@ def _is_own_port(policy: EgressPolicy, address: Address, port: int | None) -> bo
 
 
 def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | None) -> EgressRejection | None:
+    """Apply the rules for addresses. A public address is allowed unless it is Relay's own. Others need a setting."""
     special = classify(address)
     if special is not None and special.reason in NEVER_ALLOWED:
         return _reject(special)

@@ -1,6 +1,7 @@
 """Sign outgoing requests so that receivers can verify their origin and integrity.
 
-Every profile signs the exact body bytes, by default with HMAC-SHA256, so that the vendor's own library can verify it:
+A profile is a signature format. Most copy a vendor's format, so that the vendor's own library can verify the request.
+Every profile signs the exact body bytes, by default with HMAC-SHA256:
 
     profile    key                           signed                  header
     relay      UTF-8 of the whole secret     <seconds>.<body>        Relay-Signature: v1=<hex>[,v1=<hex>]
@@ -13,7 +14,8 @@ Every profile signs the exact body bytes, by default with HMAC-SHA256, so that t
 
 The ID is the delivery's for `standard`. For `svix`, it is the message ID, which is the same for all endpoints.
 
-`ed25519` is `standard` with another kind of key, so a rotation moves an endpoint between the two. `svix` takes either.
+`ed25519` is `standard` with another kind of key. Rotating to the other kind of key therefore switches an endpoint
+between those two profiles. `svix` accepts both kinds.
 
 During the overlap period of a rotation, both secrets sign, newest first. GitHub's header holds one signature, so that
 profile uses only the new secret. A signer's keys are never printed.
@@ -25,7 +27,8 @@ Secrets are validated when they are saved, so signing cannot fail:
   `svix` allows up to 75 bytes, as Svix does.
 - A custom secret for any other profile is 16 to 256 printable ASCII characters without leading or trailing spaces. The
   whole string is the key, including any `whsec_` prefix.
-- An endpoint with `hmac` can import any secret. If it is not base64, `standard` and `svix` use its UTF-8 bytes.
+- An endpoint with a custom signature format (the `hmac` option) can import any secret. If it is not base64, `standard`
+  and `svix` use its UTF-8 bytes.
 """
 
 from __future__ import annotations
@@ -121,11 +124,14 @@ class Signer:
                 assert_never(self.profile)
 
     def standard_signatures(self, prefix: bytes, body: bytes) -> str:
-        """Return the Standard Webhooks signatures for another sender's `<id>.<seconds>.`."""
+        """Return Standard Webhooks signatures of `prefix` and `body`, separated by spaces.
+
+        `prefix` is `<id>.<seconds>.`. A request that also has a vendor's signature uses the vendor's ID and time.
+        """
         return " ".join(["v1," + b64encode(key.mac(prefix, body)).decode() for key in self.keys])
 
     def older_headers(self, body: bytes) -> Headers:  # noqa: ARG002 - a subclass uses it
-        """Return the signatures for older HTTP receivers. Their names are not reserved."""
+        """Return legacy signature headers, which only `github` has. An endpoint may set its own with the same names."""
         return ()
 
 
@@ -141,7 +147,10 @@ class _GitHubSigner(Signer):
 
 @dataclass(frozen=True, slots=True)
 class _Ed25519Signer(Signer):
-    """A signer with at least one Ed25519 key. It is a separate class so that HMAC signing pays nothing for it."""
+    """A signer with at least one Ed25519 key. It is a separate class so that HMAC signing pays nothing for it.
+
+    It signs with `mixed_keys`, which holds the keys of both kinds. The inherited `keys` holds only the HMAC keys.
+    """
 
     mixed_keys: tuple[_HmacKey | PrivateKey, ...] = field(repr=False)
     endpoint_id: str
@@ -181,18 +190,20 @@ def create_signer(
     if is_imported and profile in STANDARD_PROFILES:
         return Signer(profile, tuple(_HmacKey(standard_key(text) or text.encode()) for text in texts))
     if profile is SignatureProfile.STRIPE:
-        # A Stripe source can share a list of secrets with its endpoint, whose handler verifies with just one of them.
+        # A secret copied from a Stripe source can be a list of secrets. The receiver verifies with just one of them,
+        # so also sign with each one separately.
         for text in tuple(texts):
             texts += [part for part in stripe_secrets(text) if part != text]
     keys = tuple(_key(profile, text) for text in texts)
     hmac_keys = tuple(key for key in keys if isinstance(key, _HmacKey))
     if profile is SignatureProfile.GITHUB:
         return _GitHubSigner(profile, hmac_keys, secrets[0])
-    return Signer(profile, hmac_keys) if hmac_keys == keys else _Ed25519Signer(profile, hmac_keys, keys, endpoint_id)
+    has_only_hmac = hmac_keys == keys
+    return Signer(profile, hmac_keys) if has_only_hmac else _Ed25519Signer(profile, hmac_keys, keys, endpoint_id)
 
 
 def signed_endpoint_id(profile: SignatureProfile, endpoint_id: UUID, svix_id: str | None) -> str:
-    """Return the endpoint ID that `v2a` signatures cover. For `svix`, it is the one that the Svix API shows."""
+    """Return the endpoint ID that Ed25519 `v2a` signatures cover. For `svix`, it is the one that the Svix API shows."""
     if profile is SignatureProfile.SVIX:
         return svix_id or ids.encode(ids.ENDPOINT, endpoint_id)
     return write(ENDPOINT, endpoint_id)
@@ -245,7 +256,7 @@ def check_secret(profile: SignatureProfile, text: str) -> Secret:
         raise InvalidSecret("the signature profile ed25519 needs a private key, which starts with whsk_")
     if profile is SignatureProfile.STANDARD and is_private_key(profile, text):
         raise InvalidSecret("a private key (whsk_) needs the signature profile ed25519 or svix")
-    _key(profile, text)
+    _key(profile, text)  # This raises `InvalidSecret` if the profile needs base64 and the text is malformed.
     return Secret(text)
 
 

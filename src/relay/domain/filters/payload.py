@@ -44,7 +44,7 @@ class TooComplex(Exception):
 
 @dataclass(slots=True)
 class _Reader:
-    """The limits that the containers of one payload share."""
+    """Reads the values of one payload, and holds the limits that all of its containers share."""
 
     max_elements: int
     bytes_left: int
@@ -55,8 +55,9 @@ class _Reader:
         self.bytes_left -= size
 
     def read(self, text: Raw) -> object:
-        kind = _CONTAINERS.get(memoryview(text)[0])
-        return kind(text, self) if kind else _parse_whole(unmask_lone_surrogates(bytes(text)))
+        """Return a lazy container for an object or array, and the parsed value for anything else."""
+        lazy_class = _CONTAINERS.get(memoryview(text)[0])
+        return lazy_class(text, self) if lazy_class else _parse_whole(unmask_lone_surrogates(bytes(text)))
 
 
 class _LazyContainer:
@@ -71,7 +72,7 @@ class _LazyContainer:
         self._values: dict[str | int, object] | None = None
 
     def _open(self) -> Container:
-        """Split the text into children, and charge the budget. Cache them unless they form a long dict or list."""
+        """Split the text into children, and charge the budget. Cache the result if it holds few children in memory."""
         if self._container is not None:
             return self._container
         self._reader.spend(len(self._text))
@@ -84,7 +85,7 @@ class _LazyContainer:
         return container
 
     def _scan(self) -> Container:
-        """Open the container, and pay for one pass over it."""
+        """Open the container for one pass. A `WideContainer` rereads its text, so charge the budget for that."""
         if isinstance(container := self._open(), WideContainer):
             self._reader.spend(len(self._text))
         return container
@@ -107,6 +108,7 @@ class LazyObject(_LazyContainer):
         return default if values[name] is MISSING else values[name]
 
     def has_only(self, names: set[str]) -> bool:
+        """Return whether every key of the object is in `names`."""
         return all(map(names.issuperset, lazy_json.batches(self._scan())))
 
 
@@ -130,6 +132,7 @@ class LazyArray(_LazyContainer):
         return self._length
 
     def __iter__(self) -> Iterator[object]:
+        """Yield the elements. Cache only the large ones, because a small one is cheap to read again."""
         elements = cast("Iterator[Raw]", chain.from_iterable(lazy_json.batches(self._scan())))
         for index, text in enumerate(elements):
             if len(text) <= SMALL_BYTES:
@@ -146,19 +149,24 @@ ARRAYS = frozenset({list, LazyArray})
 
 
 def parse_payload(payload: bytes, max_elements: int) -> object:
-    """Return the payload's value, or `MISSING` if it is not JSON."""
+    """Return the payload's value, or `MISSING` if it is not JSON.
+
+    `max_elements` is the number of array elements that a filter may examine.
+    """
     # Each value takes at least two bytes, so a payload this short cannot have too many.
     if len(payload) <= 2 * MAX_VALUES:
         return _parse_whole(payload)
     if not lazy_json.has_too_many_values(payload):
-        # The lenient parser is no fallback here, because it copies the text at up to four bytes per character.
+        # If this fails, read lazily. `_parse_leniently` would copy a large text at up to four bytes per character.
         with suppress(ValueError, msgspec.DecodeError, RecursionError):
             return decode_rounded(payload)
     return parse_lazily(payload, max_elements)
 
 
 def parse_lazily(payload: bytes, max_elements: int) -> object:
+    """Validate the payload, and return its value without building its objects and arrays, or return `MISSING`."""
     try:
+        # msgspec rejects unpaired surrogates, so they are masked here. `_Reader.read` restores them.
         text = _decode_raw(mask_lone_surrogates(payload))
     except (msgspec.DecodeError, RecursionError):
         return MISSING
@@ -167,7 +175,7 @@ def parse_lazily(payload: bytes, max_elements: int) -> object:
 
 
 def build_payload(payload: bytes, max_values: int) -> object:
-    """Parse all of a payload. Raise `TooComplex`."""
+    """Parse all of a payload. Raise `TooComplex` if it has more than `max_values` values and keys."""
     if lazy_json.has_too_many_values(payload, max_values):
         raise TooComplex
     return _parse_whole(payload)

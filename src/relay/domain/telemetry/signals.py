@@ -33,8 +33,9 @@ _BUCKETS_PER_DECADE = 24
 BUCKET_RATIO = math.pow(10, 1 / _BUCKETS_PER_DECADE)
 """The ratio of each bucket's upper bound to its lower bound, about 1.1."""
 
+_DECADES = 5  # The powers of ten from `MIN_SECONDS` to `MAX_SECONDS`.
 BOUNDS: tuple[float, ...] = tuple(
-    MIN_SECONDS * math.pow(BUCKET_RATIO, index) for index in range(5 * _BUCKETS_PER_DECADE + 1)
+    MIN_SECONDS * math.pow(BUCKET_RATIO, index) for index in range(_DECADES * _BUCKETS_PER_DECADE + 1)
 )
 """The upper bounds of the histogram's buckets, in seconds. A final overflow bucket holds longer durations."""
 
@@ -140,6 +141,7 @@ def percentile(counts: Sequence[int], fraction: float) -> float | None:
     index = bisect_left(cumulative, rank)
     if index >= len(BOUNDS):
         return MAX_SECONDS
+    in_earlier_buckets = cumulative[index] - counts[index]
     # How far into its bucket the rank lies, from 0 to 1.
-    offset = (rank - (cumulative[index] - counts[index])) / counts[index] if counts[index] else 1.0
+    offset = (rank - in_earlier_buckets) / counts[index] if counts[index] else 1.0
     return BOUNDS[index] * math.pow(BUCKET_RATIO, offset - 1)

@@ -278,17 +278,22 @@ def _detail(
 
 
 def _error_detail(endpoint: Endpoint, health: EndpointHealth, *, for_customer: bool) -> str | None:
-    """Explain the last error. A customer gets only a queue's or bucket's own text, which names no Relay setting."""
+    """Return the remedy for a webhook's timeout, or the recorded text of a queue's or bucket's last error.
+
+    A customer gets only `SERVICE_ERRORS`. Their text comes from the queue or bucket, so it names no Relay setting.
+    """
     error, driver = endpoint.health.last_error, DRIVERS[endpoint.config.transport]
     if driver.is_webhook and not for_customer and error in (ErrorClass.SILENCE_TIMEOUT, ErrorClass.TOTAL_TIMEOUT):
         return (
             "The response timed out, so each retry may run your handler again. If it needs more time, raise the "
             "endpoint's timeout in its settings, or with relay endpoints update --timeout."
         )
-    if error is None or not (error in SERVICE_ERRORS or (driver.is_queue and not for_customer)):
+    may_show_text = error in SERVICE_ERRORS or (driver.is_queue and not for_customer)
+    if error is None or not may_show_text:
         return None
     reason = next((attempt.reason for attempt in health.attempts if attempt.error_class == error), None)
-    return mask_error(reason and reason.removeprefix(f"{error}: "))
+    text = None if reason is None else reason.removeprefix(f"{error}: ")
+    return mask_error(text)
 
 
 def _blocked_key(key: BlockedKey) -> BlockedKeyShown:

@@ -23,13 +23,14 @@ from relay.web.problems import ErrorCode, reject
 
 @dataclass(frozen=True, slots=True)
 class Vendor:
-    """A vendor source as one caller can use it.
+    """A vendor source, and one caller's right to sign for it.
 
     - `is_controlled`: The caller may sign with the source's secret.
-    - `has_inherited_scheme`: A restricted customer chose how the source uses its organization's secret, so Relay does
-      not sign with it.
-    - `unmarked_period`: When only a vendor could use the source's name. Version 0.3.0 did not mark vendors' events, so
-      their time identifies them.
+    - `has_inherited_scheme`: The secret is the organization's, but a customer with restricted access chose how the
+      source signs with it (`hmac` or `secret_header`). Relay then does not sign with that secret.
+    - `unmarked_period`: The period in which only the vendor could send events under the source's name. Version 0.3.0
+      did not mark events as coming from a vendor, so its events count as the vendor's if they arrived in this period.
+    - `token_key`: The key that decrypts the stored headers that hold a credential.
     """
 
     id: UUID
@@ -65,17 +66,20 @@ class Vendor:
 
 
 async def find_vendor(ctx: Context, name: str) -> Vendor | None:
-    """Return None unless the tenant has a vendor source with this name, which this version can read."""
+    """Return the tenant's vendor source with this name, or None if there is none or this version cannot read it."""
     source_id = await ctx.sources.find_source_id(ctx.tenant, name)
     credentials = await ctx.deps.authenticator.credential_cache.latest()
     source = credentials.vendor_by_id(source_id) if source_id else None
     if source is None or source.options is None:
         return None
-    secrets, is_controlled = source.secrets(ctx.deps.runtime.monotonic()), controls_secret(ctx)
+    secrets = source.secrets(ctx.deps.runtime.monotonic())
+    is_controlled = controls_secret(ctx)
     stored = (await ctx.sources.vendor_secrets(ctx.tenant)).get(name)
     if not is_controlled and stored:
-        # A customer controls a secret that it set itself. The cache may still hold its organization's earlier one.
-        is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
+        # A customer controls a secret that it set itself. `secrets` comes from a cache, which may still hold its
+        # organization's earlier secret, so they must all match the stored one.
+        set_by_customer = stored.is_customers and all(map(stored.matches, secrets))
+        is_controlled = controls_secret(ctx, is_customers=set_by_customer)
     is_inherited = bool(stored and stored.has_inherited_scheme)
     period = await ctx.sources.unmarked_period(ctx.tenant, name)
     return Vendor(source.id, name, source.options, secrets, is_controlled, is_inherited, period, source.token_key)

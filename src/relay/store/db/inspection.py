@@ -43,8 +43,9 @@ class EndpointAddress:
 class LockHolder:
     """A database session that holds a lock that Relay is waiting for.
 
-    `table` is None if the lock is not on a table. `began_ago` is None if Relay's database role may not see the
-    session's details. For a prepared (two-phase) transaction, `pid` is 0, and `role` and `name` are None.
+    `name` is its `application_name`. For a prepared (two-phase) transaction, `pid` is 0, and `role` and `name` are
+    None. `table` is None if the lock is not on a table. `began_ago` is the age of its transaction, or None if Relay's
+    database role may not see the session's details. `waiting_for` is the longest wait. Both are in seconds.
     """
 
     pid: int

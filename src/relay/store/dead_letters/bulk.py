@@ -1,4 +1,7 @@
-"""Re-drive or discard a batch of the dead letters that match a filter, oldest first."""
+"""Re-drive or discard a batch of the dead letters that match a filter, oldest first.
+
+A dead letter is either a dead delivery or an "unrouted" event, which matched no routing rule and has no deliveries.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,7 @@ class BulkResult:
 
 @dataclass(frozen=True, slots=True)
 class BulkLimits:
-    """Limits on one bulk call: the sizes of the batches that it scans, and the number of deliveries that it creates."""
+    """Limits on one bulk call. `windows` has the row counts of its scans. `fan_out` limits its new deliveries."""
 
     windows: tuple[int, ...] = PICK_WINDOWS
     fan_out: int = MAX_FAN_OUT
@@ -73,21 +76,24 @@ class BulkActions:
         picked, maybe_outdated = await drop_outdated(requeuer, picked, rules)
         if dry_run:
             return BulkResult(picked.count, picked.next is not None, picked.next, maybe_outdated)
-        rows = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
-        locked = await requeuer.lock_receipts({*(row["receipt_id"] for row in rows), *picked.unrouted})
-        # Dead deliveries restart. Unrouted events, which matched no routing rule, need new deliveries.
-        await requeuer.reopen(rows)
-        unrouted = [row for row in locked if row["unrouted"]]
+        # Restart the dead deliveries, and reopen their receipts.
+        restarted = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
+        receipts = await requeuer.lock_receipts({*(row["receipt_id"] for row in restarted), *picked.unrouted})
+        await requeuer.reopen(restarted)
+        # Create deliveries for the unrouted events. At a `latest_only` endpoint, a later event may replace one at once.
+        unrouted = [receipt for receipt in receipts if receipt["unrouted"]]
         routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out, is_bulk=True)
         created = {delivery.id: delivery.endpoint_id for delivery in routed}
         requeuer.closed += await replace_outdated(requeuer.connection, requeuer.tenant, created)
-        await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in rows} | created)
+        # Let the endpoints' other deliveries go first.
+        await requeuer.queue_behind_live({row["id"]: row["endpoint_id"] for row in restarted} | created)
         routed_events = len({delivery.receipt_id for delivery in routed})
-        count = len(rows) + routed_events + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
+        filtered_out_events = requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
+        count = len(restarted) + routed_events + filtered_out_events
         await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
         if has_more:
-            # Events that were left for later come before `picked.next`, so keep the old cursor. The call that
-            # moves it counts those that may be outdated.
+            # Routing stopped at a limit, and the events that it left come before `picked.next`. Keep the old cursor.
+            # The next call sees the same `maybe_outdated` dead letters again, so do not count them yet.
             return BulkResult(count, more=True, next=after)
         return BulkResult(count, picked.next is not None, picked.next, maybe_outdated)
 
@@ -107,13 +113,13 @@ class BulkActions:
         if dry_run:
             return BulkResult(picked.count, picked.next is not None, picked.next)
         rows = await requeuer.fetch("discard_deliveries", list(picked.deliveries), filters.until)
-        given_up = Counter(row["receipt_id"] for row in rows)
-        locked = await requeuer.lock_receipts({*given_up, *picked.unrouted})
-        given_up.update(row["id"] for row in locked if row["unrouted"])
-        closed = await requeuer.fetch("count_discards", list(given_up), list(given_up.values()))
-        requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(row["closed"] for row in closed)
-        await self._audit(AuditAction.DEAD_LETTERS_DISCARD, filters, given_up.total())
-        return BulkResult(given_up.total(), picked.next is not None, picked.next)
+        discards = Counter(row["receipt_id"] for row in rows)  # By receipt. An unrouted event counts as one.
+        receipts = await requeuer.lock_receipts({*discards, *picked.unrouted})
+        discards.update(receipt["id"] for receipt in receipts if receipt["unrouted"])
+        updated = await requeuer.fetch("count_discards", list(discards), list(discards.values()))
+        requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(receipt["closed"] for receipt in updated)
+        await self._audit(AuditAction.DEAD_LETTERS_DISCARD, filters, discards.total())
+        return BulkResult(discards.total(), picked.next is not None, picked.next)
 
     async def _audit(self, action: AuditAction, filters: DeadLetterFilter, count: int) -> None:
         """Write an audit entry unless the action matched nothing."""

@@ -1,7 +1,8 @@
 """Read and classify the responses of AWS services.
 
-The error code decides, because the status does not: throttling can be a 400, and a failure can be inside a 200. An
-unknown client error counts as a configuration error, which is retried, so that it cannot dead-letter a backlog.
+The HTTP status is not enough: throttling can be a 400, and a failure can be inside a 200. Relay therefore also reads
+AWS's error code. An unknown client error counts as a configuration error, which is retried, so that it cannot
+dead-letter a backlog.
 """
 
 from __future__ import annotations
@@ -56,14 +57,17 @@ class Response(NamedTuple):
         return self.result.status_code == 200 and self.result.error_class is None and not self.code
 
     def confirm(self, *names: str) -> SendResult:
-        """Return a success that shows these fields, or a failure unless the response has all of them."""
+        """Return a success that quotes the named fields. Return a failure if the call failed or a field is missing."""
         if not self.is_complete_success or not all(map(self.fields.get, names)):
             return self.failure()
         confirmation = ", ".join([f"{name} {self.fields[name]}" for name in names])
         return results.confirmed(confirmation)._replace(phases=self.result.phases)
 
     def failure(self, purpose: str = "") -> SendResult:
-        """Classify a response that confirms nothing. Give the `purpose` of a call that did not carry the message."""
+        """Classify a failed or unconfirmed call.
+
+        Pass `purpose` for a call that did not carry the message. The detail then starts with "cannot <purpose>".
+        """
         result = self.result
         if result.status_code is not None:
             classified = self._classify(result.status_code, has_message=not purpose)
@@ -101,11 +105,12 @@ def read_response(result: SendResult) -> Response:
 def _unescape(text: str) -> str:
     try:
         return unescape(text)
-    except ValueError:  # A character reference has thousands of digits.
+    except ValueError:  # Python rejects a character reference (`&#…;`) that has thousands of digits.
         return text
 
 
 def _json_fields(text: str) -> dict[str, str]:
+    """Return the string fields of a JSON object, or those of its only entry if it is a batch result with `Entries`."""
     try:
         document = json.loads(text)
     except (ValueError, RecursionError):
