@@ -19,7 +19,7 @@ MAX_REASON_CHARACTERS = 500
 
 
 class DeadLetters:
-    """A writer that reconnects after a failure. Its methods raise `BrokerError`."""
+    """A writer to the broker's dead-letter queue that reconnects after a failure. Its methods raise `BrokerError`."""
 
     def __init__(self, queue: Queue, note: Note) -> None:
         self.url = queue.url

@@ -52,7 +52,7 @@ class _Accepted(msgspec.Struct):
     deliveries: list[_Delivery]
 
 
-_ACCEPTED = msgspec.json.Decoder(_Accepted)
+_RESPONSE_DECODER = msgspec.json.Decoder(_Accepted)
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,26 +118,26 @@ class LoadGenerator:
     async def run(self, report: Callable[[dict[str, float]], None], parts: int) -> LoadResults:
         """Send all requests and wait for their results. Report progress `parts` times."""
         client = LoadClient(self._url, self._on_result, timeout_seconds=TIMEOUT_SECONDS)
-        sweeping = asyncio.create_task(_sweep(client))
+        timeouts = asyncio.create_task(_time_out_requests(client))
         try:
             self._started_at = time.monotonic()
-            sent, number = 0, len(self._schedule)
-            while sent < number:
+            sent, total = 0, len(self._schedule)
+            while sent < total:
                 elapsed = time.monotonic() - self._started_at
-                due = self._schedule.until(elapsed, sent)
-                if due > sent:
+                due_count = self._schedule.until(elapsed, sent)
+                if due_count > sent:
                     self._results.max_lag = max(self._results.max_lag, elapsed - self._schedule.due(sent))
-                    for index in range(sent, due):
+                    for index in range(sent, due_count):
                         client.post(index, self._request(index))
                     # Report whenever the load enters the next of its equal parts.
-                    if due * parts // number > sent * parts // number:
-                        report(self._progress(due, elapsed))
-                    sent = due
+                    if due_count * parts // total > sent * parts // total:
+                        report(self._progress(due_count, elapsed))
+                    sent = due_count
                 await asyncio.sleep(TICK_SECONDS)
             async with asyncio.timeout(TIMEOUT_SECONDS + 5.0):
                 await self._done.wait()
         finally:
-            sweeping.cancel()
+            timeouts.cancel()
             client.close()
         return self._results
 
@@ -166,7 +166,7 @@ class LoadGenerator:
         results.statuses[status] += 1
         if status == ACCEPTED:
             results.latencies.record(time.monotonic() - due_at)
-            for delivery in _ACCEPTED.decode(body).deliveries:
+            for delivery in _RESPONSE_DECODER.decode(body).deliveries:
                 # An endpoint's name ends in its index, as in `sink-3`. A dead one refuses connections.
                 if self._is_dead is not None and self._is_dead(int(delivery.consumer.rpartition("-")[2])):
                     results.undeliverable += 1
@@ -177,7 +177,7 @@ class LoadGenerator:
             self._done.set()
 
 
-async def _sweep(client: LoadClient) -> None:
+async def _time_out_requests(client: LoadClient) -> None:
     while True:
         await asyncio.sleep(SWEEP_SECONDS)
         client.sweep(time.monotonic())

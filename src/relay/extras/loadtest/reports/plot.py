@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from html import escape
 
 WIDTH = 720
-LEFT, RIGHT, TOP, BOTTOM = 64, 24, 58, 46
+LEFT, RIGHT, TOP, BOTTOM = 64, 24, 58, 46  # The margins around the plot, in pixels.
+_LABEL_WIDTH, _LABEL_HEIGHT = 110, 15  # The space for the name at the end of a line.
 
 _STYLE = """
   .background { fill: #fcfcfb; }
@@ -70,12 +71,14 @@ class LineSeries:
 def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 280) -> str:
     """Draw a bar chart that starts at zero, with each value above its bar."""
     axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
-    top = _round_up(max((bar.value for bar in values), default=1.0))
-    pitch = (WIDTH - LEFT - RIGHT) / max(1, len(values))
-    bar_width = min(72.0, pitch * 0.62)
-    parts = _grid_lines([top * quarter / 4 for quarter in range(5)], lambda value: axis_y - plot_height * value / top)
+    axis_max = _round_up(max((bar.value for bar in values), default=1.0))
+    column_width = (WIDTH - LEFT - RIGHT) / max(1, len(values))
+    bar_width = min(72.0, column_width * 0.62)
+    grid = [axis_max * quarter / 4 for quarter in range(5)]
+    parts = _grid_lines(grid, lambda value: axis_y - plot_height * value / axis_max)
     for index, bar in enumerate(values):
-        middle, bar_height = LEFT + pitch * (index + 0.5), plot_height * bar.value / top
+        middle = LEFT + column_width * (index + 0.5)
+        bar_height = plot_height * bar.value / axis_max
         kind = "bar chosen" if bar.highlighted else "bar"
         size = f'width="{bar_width:.1f}" height="{bar_height:.1f}" rx="2"'
         parts += [
@@ -90,19 +93,20 @@ def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 
 def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, height: int = 320) -> str:
     """Draw latency by percentile on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
     points = [point for line in lines for point in line.points]
-    nines = max((_nines(quantile) for quantile, _ in points), default=3.0)
-    ticks = [quantile for quantile in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(quantile) <= nines]
+    max_nines = max((_nines(quantile) for quantile, _ in points), default=3.0)
+    ticks = [quantile for quantile in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(quantile) <= max_nines]
     axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
     latencies = [latency for _, latency in points] or [1.0]
+    # The latency axis runs between two powers of ten. The factor 1.001 keeps them apart if all latencies are equal.
     low = 10.0 ** math.floor(math.log10(min(latencies)))
     high = 10.0 ** math.ceil(math.log10(max(latencies) * 1.001))
-    plot_width = WIDTH - LEFT - RIGHT - 110
+    plot_width = WIDTH - LEFT - RIGHT - _LABEL_WIDTH
 
-    def x(value: float) -> float:
-        return LEFT + plot_width * _nines(value) / nines
+    def x(quantile: float) -> float:
+        return LEFT + plot_width * _nines(quantile) / max_nines
 
-    def y(value: float) -> float:
-        return axis_y - plot_height * math.log10(value / low) / math.log10(high / low)
+    def y(latency: float) -> float:
+        return axis_y - plot_height * math.log10(latency / low) / math.log10(high / low)
 
     decades = range(round(math.log10(low)), round(math.log10(high)) + 1)
     steps = (1, 2, 5) if len(decades) <= 4 else (1,)
@@ -115,8 +119,8 @@ def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, h
     colored_lines = list(enumerate(lines[:MAX_SERIES]))
     colored_lines.sort(key=lambda colored: colored[1].last_latency, reverse=True)  # Place the labels from the top down.
     for color, line in colored_lines:
-        coordinates = " ".join(f"{x(at):.1f},{y(value):.1f}" for at, value in line.points)
-        label_y = max(label_y + 15, y(line.last_latency))
+        coordinates = " ".join(f"{x(quantile):.1f},{y(latency):.1f}" for quantile, latency in line.points)
+        label_y = max(label_y + _LABEL_HEIGHT, y(line.last_latency))  # Stay below the previous label.
         parts.append(f'<polyline class="line s{color}" points="{coordinates}"/>')
         parts.append(_text(x(line.last_quantile) + 8, label_y + 4, line.name, f"t{color}"))
     parts.append(_text(LEFT + plot_width / 2, height - 10, x_label, anchor="middle"))

@@ -34,7 +34,7 @@ from relay.wording.signals import format_seconds
 
 MAX_LISTED = 20
 MAX_LIST_LENGTH = 1_000
-"""With its advice and link, a notice then fits in a Discord message."""
+"""The maximum total length of a notice's entries. With its advice and link, a notice then fits in a Discord message."""
 
 _ATTEMPT_MARGIN = timedelta(minutes=5)
 """How far a suggested recovery reaches before the first recorded failure."""
@@ -136,6 +136,7 @@ _ALLOW_HOST = (
     "Relay's settings block this URL. If it is your own server, add its host and port to RELAY_EGRESS_ALLOW_HOSTS and "
     "restart Relay."
 )
+# The advice for an endpoint's last error, if that error means that Relay sent no request.
 _UNSENT_ADVICE: Mapping[str | None, str] = {
     DeadReason.TRANSFORMATION_FAILED: "An event is not sent if its transformation fails. Fix the script, then resend.",
     SIGNING_FAILED: "An event is not sent without its vendor's signature. The delivery's last error names the remedy.",
@@ -155,7 +156,10 @@ _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
 
 class _Entry(NamedTuple):
-    """One endpoint or source in a notice. `uid` selects its customer in commands."""
+    """One endpoint or source in a notice.
+
+    `advice`, if set, replaces the advice for the kind of notice. `uid` selects the entry's customer in commands.
+    """
 
     name: str
     facts: Sequence[str]
@@ -175,9 +179,10 @@ def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Af
         noun = "webhook endpoint" if reader.is_customer else "endpoint"
     entries = [_entry(reader, item, affected) for item in items[:MAX_LISTED]]
     blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)])
-    usual = wording.for_customer if reader.is_customer else wording.advice
-    advice = list(dict.fromkeys(entry.advice or usual for entry in entries[: len(blocks)]))
-    if any(entry.uid and entry.command for entry in entries[: len(blocks)]):
+    shown = entries[: len(blocks)]
+    default_advice = wording.for_customer if reader.is_customer else wording.advice
+    advice = list(dict.fromkeys(entry.advice or default_advice for entry in shown))
+    if any(entry.uid and entry.command for entry in shown):
         advice.append("Run commands with the organization's key.")
     if len(items) == 1:
         subject = f"A {noun}" if reader.is_customer else f"{noun.capitalize()} {entries[0].name}"
@@ -234,28 +239,34 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
     """Return the console's label, followed by the URL for a customer, or by the endpoint's name for a team."""
     label = endpoint_label(endpoint)
     if reader.is_customer:
-        other = mask_endpoint_url(endpoint.url)
+        url_or_name = mask_endpoint_url(endpoint.url)
     else:
-        other = "" if is_generated_name(endpoint.name) else endpoint.name
-    names = [other] if other.endswith(label) else [label, other]
+        url_or_name = "" if is_generated_name(endpoint.name) else endpoint.name
+    repeats_label = url_or_name.endswith(label)
+    names = [url_or_name] if repeats_label else [label, url_or_name]
     first, *rest = (reader.name(name, by_customer=endpoint.customer is not None) for name in names if name)
     return first + "".join(f" ({name})" for name in rest)
 
 
 def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
+    """Build an endpoint's entry, with the command, link and advice that suit its kind of problem."""
     kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
     facts = [*_endpoint_facts(reader, item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
     if reader.is_customer:
         facts.append(f"ID: {reference}")
-    url, command, advice = reader.link(f"endpoints/{reference}", endpoint.tenant), None, ""
+    url = reader.link(f"endpoints/{reference}", endpoint.tenant)
+    command, advice = None, ""
     was_disabled = item.previous is not None and item.previous.kind is Kind.ENDPOINT_DISABLED
-    if kind in _FAILURES or (kind is Kind.ENDPOINT_RECOVERED and (affected.dead or was_disabled)):
+    recovered_with_gaps = kind is Kind.ENDPOINT_RECOVERED and (affected.dead or was_disabled)
+    if kind in _FAILURES or recovered_with_gaps:
+        # A report from 0.4.0 has no `since`. Go back as far as problems are remembered.
         start = item.report.sent_at - MEMORY_TIME if since is None else since - _ATTEMPT_MARGIN
         command = f"recover {since_option(start)} --endpoint {reference}"
         if _user_disabled_since(endpoint, start) and not reader.is_customer:
             facts.append(_NOT_RECOVERED)
         advice = _recovery_advice(reader, kind, endpoint)
         if kind is Kind.ENDPOINT_FAILING and not affected.dead and not reader.is_customer:
+            # There are no dead letters to resend yet, so suggest inspecting the endpoint instead.
             command, advice = f"endpoints show {reference}", advice or _RETRYING
     elif kind is Kind.DEAD_LETTERS:
         command = _dead_letter_command(item, endpoint, reference)
@@ -277,7 +288,9 @@ def _recovery_advice(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> s
     if kind is not Kind.ENDPOINT_FAILING:
         return ""
     advice = _UNSENT_ADVICE.get(endpoint.last_error, "")
-    return _ALLOW_HOST if advice == _NOT_ALLOWED and endpoint.customer is None else advice
+    if advice == _NOT_ALLOWED and endpoint.customer is None:
+        return _ALLOW_HOST  # RELAY_EGRESS_ALLOW_HOSTS does not apply to customers' endpoints.
+    return advice
 
 
 def _dead_letter_command(item: Item, endpoint: WatchedEndpoint, reference: str) -> str:
@@ -321,9 +334,10 @@ def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> It
         receipt = ids.write(ids.RECEIPT, endpoint.failing_event.receipt_id)
         yield f"Event {receipt} has been failing since {minute(problem.since)}."
         yield from _describe_failure(reader, item.kind, endpoint)
-    else:
+    else:  # The problem is a long backlog.
         yield f"The oldest event has waited since {minute(problem.since)}."
-        yield f"The backlog is {'not ' if endpoint.backlog and endpoint.backlog.is_growing else ''}shrinking."
+        is_growing = endpoint.backlog and endpoint.backlog.is_growing
+        yield "The backlog is not shrinking." if is_growing else "The backlog is shrinking."
         if endpoint.backlog and (limit := describe_backlog_limit(endpoint.backlog)):
             yield limit
 
@@ -377,6 +391,7 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
     problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
     facts = [] if problem else list(_describe_past(item))
     command, advice = None, ""
+    # A source can lose unrouted events or rejected requests. `end`, the kind of its closing notice, tells them apart.
     if item.kind is Kind.EVENTS_LOST and item.finding.end is Kind.UNROUTED_EVENTS_CLEARED:
         facts.append("Events that reached no handler expired before anyone resent them.")
         advice = "Relay no longer has those events. Resend them from the vendor, if it still has them."
@@ -391,7 +406,7 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
         if problem is not None:
             types = reader.names(list(lost_types(source.routing)), by_customer=source.customer is not None)
             facts.append(f"No endpoint has received these types since {minute(since)}: {types}.")
-    elif problem is not None:
+    elif problem is not None:  # The source has gone silent.
         limit = format_seconds(source.expect_every_seconds or 0)
         facts.append(f"It has had no event since {minute(problem.since)}, and expects one every {limit}.")
         command = f"sources show {reference}"
@@ -402,31 +417,33 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
 def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
     report = item.report
     kept = source.mismatches  # The stored requests whose signatures did not match the secret.
-    run = rejected_in_a_row(source, item.report.sent_at)  # The requests rejected since the last accepted one.
+    streak = rejected_in_a_row(source, report.sent_at)  # The requests rejected since the last accepted one.
     # If the source has accepted events before, its latest rejection may come from an internet scanner, not the vendor.
-    is_scanners = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
+    may_be_scanner = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
     if item.finding.problem is None:
         if report.since is not None and quiet_since(source) <= report.since:
             yield "It has accepted no request since, so the cause may remain."
     elif kept is not None:
         yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."
         yield f"The first expires at {minute(kept.expires_at)}."
-        if source.rejection and not is_scanners:
-            yield source.rejection
+        if source.rejection and not may_be_scanner:
+            yield source.rejection  # This text explains the latest rejection.
         else:
             yield "Their signatures did not match its secret."
         if source.accepted_at is not None:
             yield second_secret_advice(source.provider)
-    elif run is not None:
-        yield f"It has rejected {count(run.count, 'request')} since {minute(run.since)}."
-        is_about_another_request = is_scanners and run is source.signed  # That count leaves out scanners.
-        if source.rejection and not is_about_another_request:
+    elif streak is not None:
+        yield f"It has rejected {count(streak.count, 'request')} since {minute(streak.since)}."
+        # `source.signed` counts only requests that no scanner would send, so a scanner's rejection does not explain it.
+        is_latest_unrelated = may_be_scanner and streak is source.signed
+        if source.rejection and not is_latest_unrelated:
             yield source.rejection
     if report.lost:
         yield f"At least {count(report.lost, 'rejected request')} cannot be retried."
 
 
 def _can_retry(source: WatchedSource) -> bool:
+    """Return whether the source has stored rejected requests that a retry could accept."""
     return source.mismatches is not None or (source.has_kept_requests and not sends_unsigned(source))
 
 

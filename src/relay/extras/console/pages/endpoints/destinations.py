@@ -38,26 +38,34 @@ class DestinationView:
 
     driver: TransportDriver
     choices: list[tuple[str, TransportDriver]]
+    """The link and driver of each destination in the picker."""
     credentials: list[credential_fields.Section]
     trust_policy: Mapping[str, object] | None
+    """The trust policy for an AWS role that Relay is to assume."""
     webhook_example: str
     """The form of a chat's own webhook URL, or an empty string if the destination has none."""
     has_template: bool
+    """Whether the form offers a ready-made script that formats chat messages."""
 
 
 async def destination_view(visit: PageVisit, page: str, transport: str = "", **params: str) -> DestinationView:
-    """Describe `transport`, or else the destination that the request selects. Links go to `page` with `params`."""
+    """Describe the selected destination. The picker's links go to `page`, with `params` in their query.
+
+    The selection is the first of: `transport`, the query parameter, the submitted form, and the default.
+    """
     allowed = await list_transports(visit.client)
-    if (linked := visit.query(TRANSPORT)) and linked not in allowed:
+    from_query = visit.query(TRANSPORT)
+    if from_query and from_query not in allowed:
         raise bad_filter(TRANSPORT, f"Use one of: {', '.join(allowed)}.")
     submitted = visit.form.text(TRANSPORT) or transport_for_url(visit.form.text("url"))
-    driver = DRIVERS[transport or linked or (submitted if submitted in allowed else DEFAULT_TRANSPORT)]
-    kept = {name: text for name, text in params.items() if text}
+    fallback = submitted if submitted in allowed else DEFAULT_TRANSPORT
+    driver = DRIVERS[transport or from_query or fallback]
+    link_params = {name: text for name, text in params.items() if text}
     drivers = sorted((DRIVERS[name] for name in allowed), key=_picker_order)
     chat = CHAT_TRANSPORTS.get(driver.name)
     return DestinationView(
         driver=driver,
-        choices=[(f"{page}?{urlencode({**kept, TRANSPORT: option.name})}", option) for option in drivers],
+        choices=[(f"{page}?{urlencode({**link_params, TRANSPORT: option.name})}", option) for option in drivers],
         credentials=list(credential_fields.sections([driver.name], is_operator=Scope.OPERATOR in visit.caller.scopes)),
         trust_policy=(await get_aws_identity(visit.client)).trust_policy if driver.credentials else None,
         webhook_example=chat.webhook_example if chat else "",
@@ -68,7 +76,8 @@ async def destination_view(visit: PageVisit, page: str, transport: str = "", **p
 def _picker_order(driver: TransportDriver) -> tuple[bool, bool, bool, bool]:
     """Put HTTP first, then the chats that need only a pasted URL, then other chats, pull and queues."""
     chat = CHAT_TRANSPORTS.get(driver.name)
-    return not driver.is_webhook, not (chat and chat.webhook_example), not chat, driver.is_queue
+    needs_only_url = bool(chat and chat.webhook_example)
+    return not driver.is_webhook, not needs_only_url, not chat, driver.is_queue  # False sorts first.
 
 
 async def create_from_form(visit: PageVisit) -> tuple[EndpointCreated | None, dict[str, str]]:
@@ -89,5 +98,7 @@ def errors_by_field(rejection: ProblemError) -> dict[str, str]:
         detail = rejection.problem.detail
         if name := credential_fields.refused_input(detail):
             return {name: detail}
-        return {"token_url" if detail.startswith(TOKEN_URL_PREFIX) else "url": detail.removeprefix(TOKEN_URL_PREFIX)}
+        if detail.startswith(TOKEN_URL_PREFIX):
+            return {"token_url": detail.removeprefix(TOKEN_URL_PREFIX)}
+        return {"url": detail}
     return form_errors(rejection, (*FIELDS, "tls", "oauth2", *CREDENTIALS), nested=("/retry/", "/tls/", "/oauth2/"))

@@ -2,6 +2,9 @@
 
 A step runs only if it is still needed. A repeated or outdated form changes nothing, and the page says so. A secret
 appears only in the response that created it.
+
+`progress` holds the tenant's only endpoint and only source, if it has them. It is None if the guide does not apply:
+the tenant is a customer, or already has more than the guide creates.
 """
 
 from __future__ import annotations
@@ -40,7 +43,7 @@ _OUTDATED = "Nothing was changed, because this step was done or the setup change
 
 
 def _goal(visit: PageVisit, progress: Progress | None) -> str | None:
-    """Return the goal in the URL, or else the one that the tenant's source or endpoint implies."""
+    """Return `SEND`, `RECEIVE`, or None to show the choice. An existing source or endpoint can imply the goal."""
     goal = visit.query(GOAL)
     if goal not in (None, SEND, RECEIVE):
         raise bad_filter(GOAL, f"Use `{SEND}` or `{RECEIVE}`.")
@@ -52,23 +55,26 @@ def _goal(visit: PageVisit, progress: Progress | None) -> str | None:
 
 
 async def show_start(visit: PageVisit, errors: Mapping[str, str] | None = None, **secrets: str | None) -> Response:
-    """Show the current step. `secrets` may have an endpoint's new `secret`."""
+    """Show the current step. Pass `secret=` to display the signing secret of an endpoint that was just created."""
     require_scope(visit.caller, Scope.ADMIN)
     progress = await load_progress(visit)
     goal = _goal(visit, progress)
-    endpoint, source = (progress.endpoint, progress.source) if progress else (None, None)
     if goal == RECEIVE:
-        return await (receive.show_steps(visit, source, errors) if source else receive.show_vendors(visit, errors))
+        if progress and progress.source:
+            return await receive.show_steps(visit, progress.source, errors)
+        return await receive.show_vendors(visit, errors)
+    endpoint = progress.endpoint if progress else None
+    needs_endpoint = goal == SEND and not endpoint
     return visit.page(
         f"start/{goal or 'choose'}.html",
         status=422 if errors else 200,
         title="Send webhooks" if goal else "Get started",
         url=f"{PATH}?{GOAL}={SEND}",
-        may_go_back=goal and not endpoint,
+        may_go_back=needs_endpoint,
         is_set_up=progress is None,
         endpoint=endpoint,
         driver=DRIVERS[endpoint.transport] if endpoint else None,
-        destination=await destination_view(visit, PATH, goal=SEND) if goal and not endpoint else None,
+        destination=await destination_view(visit, PATH, goal=SEND) if needs_endpoint else None,
         result=await load_result(visit, endpoint.id) if endpoint else None,
         values=submitted_values(visit.form, visit.client.deps),
         errors=errors or {},
@@ -95,7 +101,7 @@ async def _run_step(visit: PageVisit) -> Response:
     if step == "test" and progress and progress.endpoint:
         await send_test_event(visit.client, ids.parse(ids.ENDPOINT, progress.endpoint.id))
         return visit.with_cookie(RedirectResponse(f"{PATH}?{GOAL}={SEND}", 303))
-    return await show_start(visit, {"": _OUTDATED})
+    return await show_start(visit, {"": _OUTDATED})  # An error without a field name is about the whole form.
 
 
 async def _create_key(visit: PageVisit) -> Response:
@@ -108,6 +114,8 @@ async def _create_key(visit: PageVisit) -> Response:
 
 
 async def watch_start(visit: PageVisit) -> Response:
+    """Stream the endpoint's delivery result to the page, as server-sent events."""
+
     async def load() -> Result | None:
         progress = await load_progress(visit)
         return await load_result(visit, progress.endpoint.id) if progress and progress.endpoint else None
