@@ -8,7 +8,7 @@ from pathlib import Path
 
 
 def allocate_file(path: Path, size: int) -> None:
-    """Replace the file with one of `size` bytes. The fallback writes them. May raise `OSError`."""
+    """Replace the file with one of `size` bytes. Write them if the system cannot reserve them. May raise `OSError`."""
     path.unlink(missing_ok=True)
     with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
         if hasattr(os, "posix_fallocate"):

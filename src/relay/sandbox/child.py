@@ -45,6 +45,7 @@ def set_cpu_timer(seconds: float) -> float:
 
 def serve(respond: Callable[[bytes], msgspec.Struct]) -> None:
     requests, responses = sys.stdin.buffer, sys.stdout.buffer
-    while len(length := requests.read(LENGTH_BYTES)) == LENGTH_BYTES:
-        responses.write(frame(respond(requests.read(int.from_bytes(length, "big")))))
+    while len(prefix := requests.read(LENGTH_BYTES)) == LENGTH_BYTES:
+        request = requests.read(int.from_bytes(prefix, "big"))
+        responses.write(frame(respond(request)))
         responses.flush()

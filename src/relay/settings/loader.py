@@ -36,7 +36,7 @@ _WIDEST_PREFIX = {4: 8, 6: 7}
 """Prefix length of the largest private network for each IP version: 10.0.0.0/8 and fc00::/7."""
 
 _PREFIX = "RELAY_"
-_TOLERATED = ("RELAY_SERVICE_", "RELAY_PORT")
+_TOLERATED_PREFIXES = ("RELAY_SERVICE_", "RELAY_PORT")
 """Unknown names with these prefixes only cause a warning, because releases up to 0.2.0 promised to ignore them."""
 
 _BY_NAME = {row.name: row for row in setting_definitions()}
@@ -218,9 +218,11 @@ class _Layers:
                 return layer[row.name], origin
         if row.private_default is None:
             return row.default, Origin.DEFAULT
-        return (row.private_default if self._private() else row.default), Origin.FOLLOWS
+        # This setting's default follows RELAY_ALLOW_PRIVATE_ENDPOINTS.
+        default = row.private_default if self._allows_private_endpoints() else row.default
+        return default, Origin.FOLLOWS
 
-    def _private(self) -> bool:
+    def _allows_private_endpoints(self) -> bool:
         """Return whether private endpoints are allowed, treating an invalid value as false."""
         text, _ = self.find(_BY_NAME[_ALLOW_PRIVATE])
         try:
@@ -244,7 +246,7 @@ def read(
     texts = _non_blank(environ)
     files, problems = _read_secret_files(texts, read_text)
     layers = _Layers(_non_blank(command_line), texts, files, _non_blank(command_defaults))
-    problems += [_unknown(name) for name in _unknown_names(environ) if not name.startswith(_TOLERATED)]
+    problems += [_unknown(name) for name in _unknown_names(environ) if not name.startswith(_TOLERATED_PREFIXES)]
     values: dict[str, Any] = {}
     origins: dict[str, Origin] = {}
     invalid: set[str] = set()
@@ -255,6 +257,7 @@ def read(
         except ValueError as error:
             problems.append(_malformed(row, text or "", error))
             invalid.add(row.field)
+            # Use the default, so that `Settings` can be built and the other settings can be checked.
             values[row.field] = None if row.default is None else row.kind.parse(row.default)
     settings = Settings(**values, origins=MappingProxyType(origins))
     for check in _CHECKS:
@@ -284,7 +287,7 @@ def check_database(settings: Settings) -> None:
 
 def variable_warnings(environ: Mapping[str, str]) -> list[str]:
     """Return a warning for each unknown variable that `read` ignores, and each quoted value that it accepts."""
-    warnings = [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED)]
+    warnings = [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED_PREFIXES)]
     for name, text in _non_blank(environ).items():
         if name in _BY_NAME and _QUOTED.fullmatch(text) and _is_valid(_BY_NAME[name], text):
             warnings.append(f"{name} {_IN_QUOTES}")
@@ -382,6 +385,8 @@ def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
     2. Settings that have one extra word before `text`.
     3. Settings that start with `text`.
     4. The setting with the closest spelling.
+
+    `known` maps each setting's name without the prefix to its full name.
     """
     boolean_setting = known.get(_BOOLEAN_SUFFIX.sub("", text), "")
     if boolean_setting and _BY_NAME[boolean_setting].kind is parsers.BOOLEAN:
@@ -402,8 +407,10 @@ def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingP
         return SettingProblem(row.name, str(error))
     if row.kind.secret or not row.kind.quotable or "@" in text:
         return SettingProblem(row.name, f"must be {row.kind.expected}; its value is not shown here")
-    item = f", and {error.item!r} is invalid" if isinstance(error, parsers.InvalidItem) and error.item != text else ""
-    return SettingProblem(row.name, f"is {text!r}: it must be {row.kind.expected}{item}")
+    detail = f"is {text!r}: it must be {row.kind.expected}"
+    if isinstance(error, parsers.InvalidItem) and error.item != text:
+        detail += f", and {error.item!r} is invalid"
+    return SettingProblem(row.name, detail)
 
 
 @dataclass(frozen=True, slots=True)
@@ -432,7 +439,8 @@ def _show(row: SettingDefinition, value: object) -> str:
 
 def _is_service_link(name: str, environ: Mapping[str, str]) -> bool:
     """Recognize the variables that Kubernetes and Docker inject for a service named `relay` or `relay-…`."""
-    # Docker also copies each variable of a linked container, as ALIAS_ENV_NAME.
+    # Docker also copies each variable of a linked container, as in `RELAY_DB_ENV_LANG`. Such a copy is recognized by
+    # the link's other variables, here `RELAY_DB_NAME` or `RELAY_DB_PORT`.
     aliases = [name[: match.start()] for match in re.finditer("_ENV_", name)]
     candidates = [name]
     for alias in aliases:

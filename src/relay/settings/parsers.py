@@ -239,7 +239,7 @@ OFF: Final = "off"
 
 
 def _path_or_off(text: str) -> Path | Literal["off"]:
-    """Prefer an existing directory named `off`, because release 0.5.0 wrote backups to it."""
+    """Parse a path or `off`. If a directory named `off` exists, use it, because release 0.5.0 wrote backups to it."""
     return OFF if text.lower() == OFF and not os.path.lexists(text) else _path(text)
 
 
@@ -308,7 +308,7 @@ ORIGIN: SettingType[str] = SettingType("an http:// or https:// URL without a pat
 # Empty, or a path such as `/webhooks/eu`. No segment starts with a dot.
 _PATH_PREFIX = re.compile(r"(/[\w~-][\w.~-]*)*", re.ASCII)
 _OWN_PATH = re.compile(r"/(v1|console|portal|docs|openapi\.json|metrics|healthz|readyz|in|ingest|api/v1)(/.*)?|/api")
-"""The gateway's own paths. With one as the prefix, it could not tell whether the proxy has stripped the prefix."""
+"""The gateway's own paths. If the public URL's prefix were one, it could not tell whether a proxy had stripped it."""
 
 
 def _public_url(text: str) -> str:
@@ -386,7 +386,8 @@ def _show_database_url(value: Secret) -> str:
     text = value.expose()
     if conninfo.is_url(text):
         return mask(text)
-    return conninfo.join({name: MASK if "password" in name else value for name, value in conninfo.split(text).items()})
+    parameters = conninfo.split(text)
+    return conninfo.join({name: MASK if "password" in name else given for name, given in parameters.items()})
 
 
 def _check_server_address(text: str) -> None:
@@ -412,6 +413,10 @@ DATABASE_URL: SettingType[Secret] = SettingType(
 )
 
 
+_REDIS_SCHEMES = ("redis", "rediss")
+_SENTINEL_SCHEMES = ("redis+sentinel", "rediss+sentinel")
+
+
 def _broker_url(text: str) -> Secret:
     """Validate the scheme and hosts of a Redis URL. The `broker` package validates its path and options."""
     authority = parse_authority(text)
@@ -419,16 +424,14 @@ def _broker_url(text: str) -> Secret:
     if authority is None or "@" in authority.remainder:
         raise ValueError
     if "," not in authority.hosts:
-        _url(text, _SERVERS + _SENTINELS)
+        _url(text, _REDIS_SCHEMES + _SENTINEL_SCHEMES)
     else:
         # Only Sentinel URLs may list several hosts. Check the rest of the URL with a placeholder for them.
-        _split_url(authority.with_hosts("host"), _SENTINELS)
+        _split_url(authority.with_hosts("host"), _SENTINEL_SCHEMES)
         for host in authority.host_list:
             _check_server_address(host)
     return Secret(text)
 
-
-_SERVERS, _SENTINELS = ("redis", "rediss"), ("redis+sentinel", "rediss+sentinel")
 
 BROKER_URL: SettingType[Secret] = SettingType(
     f"a redis://, rediss://, redis+sentinel:// or rediss+sentinel:// URL {_URL_REQUIREMENTS}",
@@ -477,6 +480,7 @@ WORDS: SettingType[tuple[str, ...]] = SettingType(
 
 
 def _provider_url(text: str) -> str:
+    """Validate a URL of a single sign-on provider."""
     parts = urlsplit(_url(text, ("http", "https")))
     if "@" in parts.netloc or (parts.scheme == "http" and parts.hostname not in {"localhost", "127.0.0.1", "::1"}):
         raise ValueError("its URLs must use https:// and have no credentials")

@@ -43,7 +43,7 @@ class DownloadResponse(Response):
     """A response that streams a download, and drops a client that accepts no data for `stall_seconds`."""
 
     def __init__(self, download: Download, stall_seconds: float = 60.0) -> None:
-        # `Response.__init__` would add a Content-Length.
+        # Do not call `Response.__init__`, which would add a Content-Length.
         self._download = download
         self._stall_seconds = stall_seconds
         self.status_code, self.media_type, self.background = 200, download.media_type, None

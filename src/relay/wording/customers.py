@@ -38,7 +38,7 @@ def with_uids(text: str, reference_of: Callable[[str], str]) -> str:
             return mention[0]
         if not is_option:
             return f"customer {reference}"
-        # Backticks mark where a command ends.
+        # Commands are quoted in backticks, so a uid that contains one would end the command early. Keep the ID then.
         return mention[0] if "`" in reference else tenant_option(reference)
 
     return _MENTION.sub(rewrite, text)

@@ -44,9 +44,8 @@ async def diagnose_shared_stream(settings: Settings, database: Database) -> Find
 async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -> Findings:
     broker = transport.RedisStreams(address, consumer="doctor", emit=lambda _: None)
     try:
-        deliveries = {
-            delivery for message in await broker.peek(MAX_MESSAGES_COMPARED) for delivery in message.deliveries
-        }
+        messages = await broker.peek(MAX_MESSAGES_COMPARED)
+        deliveries = {delivery for message in messages for delivery in message.deliveries}
         foreign = await Queue(database, database).unknown_ids(list(deliveries)) if deliveries else []
     except (BrokerUnavailable, StoreUnavailable):
         return ()  # Other checks report the outage.
@@ -56,15 +55,8 @@ async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -
         return ()
     problem = f"{len(foreign)} of {len(deliveries)} deliveries in {address.display_url} are not in this database"
     cause = "Another Relay installation uses the same Redis stream, which delays deliveries for both"
-    return (
-        warning(
-            "broker",
-            (
-                f"{problem}. {cause}. In RELAY_BROKER_URL, give each its own Redis database (/1) or stream "
-                "(?stream=NAME)."
-            ),
-        ),
-    )
+    remedy = "In RELAY_BROKER_URL, give each its own Redis database (/1) or stream (?stream=NAME)."
+    return (warning("broker", f"{problem}. {cause}. {remedy}"),)
 
 
 async def _diagnose(address: BrokerAddress) -> Findings:

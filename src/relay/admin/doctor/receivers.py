@@ -73,30 +73,31 @@ async def diagnose_receivers(
 ) -> Findings:
     """Check that all active endpoints are reachable, or only the endpoint with the given name or ID.
 
-    `vault` decrypts the endpoints' TLS options. Without it, they are probed with the installation's CAs.
+    `within` limits each connection attempt, in seconds. `vault` decrypts the endpoints' TLS options. Without it, they
+    are probed with the installation's CAs.
     """
     inspector = DatabaseInspector(database)
     try:
         settings = await _with_dispatcher_binds(database, settings)
         if endpoint is None:
-            addresses = await inspector.endpoints(MAX_ENDPOINTS + 1)
+            addresses = await inspector.endpoints(MAX_ENDPOINTS + 1)  # One more shows whether there are others.
         else:
             addresses = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
         tls = {} if vault is None else await _tls_options(database, vault, settings, addresses)
         urls, queues = _split_urls_and_queues(addresses[:MAX_ENDPOINTS], settings)
-        about_queues = await _diagnose_queues(database, queues)
+        queue_findings = await _diagnose_queues(database, queues)
     except StoreUnavailable as error:
         return (failure("endpoints", one_line(error)),)
     if not addresses:
         return (_no_endpoints(endpoint),)
-    # A Relay that has not published its settings may have looser ones than this shell's defaults. Endpoints that
-    # only the defaults reject therefore get one warning instead of failures.
+    # If the egress settings here are only the defaults, the running Relay may have looser ones that it has not
+    # published. The endpoints that the defaults reject therefore share one warning, and are not probed.
     rejected: tuple[EndpointAddress, ...] = ()
     if _has_default_egress(settings) and await is_relay_running():
         rejected = await asyncio.to_thread(_rejected_by_policy, urls, settings)
     allowed = {address: url for address, url in urls.items() if address not in rejected}
     probed = await _probe_all(allowed, tls, settings, within)
-    findings = [*_egress_mismatch(rejected), *probed, *about_queues]
+    findings = [*_egress_mismatch(rejected), *probed, *queue_findings]
     if len(addresses) > MAX_ENDPOINTS:
         findings.append(
             warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another.")
@@ -105,7 +106,7 @@ async def diagnose_receivers(
 
 
 async def _with_dispatcher_binds(database: Database, settings: Settings) -> Settings:
-    """Use the running dispatcher's listen addresses, because they decide what it blocks as Relay's own."""
+    """Return the settings with the running dispatcher's listen addresses, which its egress policy blocks."""
     published = (await running_service_settings(database)).get(Process.DISPATCHER.value, {})
     if "bind" not in published:
         return settings
@@ -115,7 +116,7 @@ async def _with_dispatcher_binds(database: Database, settings: Settings) -> Sett
 async def _tls_options(
     database: Database, vault: Vault, settings: Settings, endpoints: tuple[EndpointAddress, ...]
 ) -> dict[UUID, TlsOptions]:
-    """Return the TLS options by endpoint. Those that cannot be decrypted are left to the `keys` check."""
+    """Return the TLS options by endpoint. Omit those that cannot be decrypted: the `keys` check reports them."""
     destinations = Destinations(database, vault, default_retry=settings.retry)
     loaded = await destinations.read([endpoint.id for endpoint in endpoints])
     options = {}
@@ -235,7 +236,7 @@ async def _diagnose_queues(database: Database, endpoints: Sequence[EndpointAddre
 def _queue_finding(endpoint: EndpointAddress, latest: RecentAttempt | None) -> Finding:
     if latest is None or latest.outcome_class is OutcomeClass.SUCCESS:
         return ok("endpoints", f"{endpoint.name} was not probed. To check a queue or bucket, send it a test event.")
-    # An erasure removes the reason.
+    # An attempt has no reason if its event was erased.
     cause = mask_error(latest.reason) or latest.error_class
     text = f"The latest attempt failed: {cause} (tenant {endpoint.tenant})"
     note = f"The latest attempt at {endpoint.name} failed: {cause}"

@@ -20,7 +20,7 @@ from relay.store.maintenance.service_settings import save_service_settings
 logger = logging.getLogger("relay")
 
 GATEWAY_SETTINGS = frozenset({"RELAY_JOURNAL_QUORUM", "RELAY_WORKERS", "RELAY_DATABASE_POOL", "RELAY_TRUSTED_PROXIES"})
-"""The published settings for which the gateway's value counts. For the others, the dispatcher's does."""
+"""The settings that `relay doctor` takes from the gateway. It takes the other published ones from the dispatcher."""
 
 _PUBLISHED = GATEWAY_SETTINGS | {
     "RELAY_ALLOW_PRIVATE_ENDPOINTS",

@@ -71,7 +71,7 @@ class VendorParts(NamedTuple):
 
 
 def from_sources(sources: Sequence[str]) -> dict[str, Sequence[str]]:
-    """Return the request field that selects sources, if it is needed. Relay 0.4.0 would reject it."""
+    """Return the request's `sources` field. Omit it if there are none, because Relay 0.4.0 rejects the field."""
     return {"sources": sources} if sources else {}
 
 
@@ -98,7 +98,7 @@ def receipts_since(
     limit: int = MAX_STORED_EVENTS,
 ) -> list[str]:
     """List the matching receipt IDs from a time up to the journal number `last`, in journal order."""
-    numbers: dict[str, int] = {}
+    numbers: dict[str, int] = {}  # Journal numbers, by receipt ID.
     for pattern, source in product(types, sources or [""]):
         query = {"since": since, "type": pattern, "source": source or None, "deliveries": "0"}
         receipts: Iterator[ReceiptShown] = relay.pages("/v1/receipts", query)
@@ -140,8 +140,9 @@ def despite_outages(fetch: Callable[[], T], note: Callable[[str], None]) -> T:
 class Forwarder:
     """Signs events and posts them to one URL.
 
-    `secrets` has the secret of each profile that can sign. An event gets its own profile if that is among them, and
-    otherwise the first. If `relay` is among them, every request also gets `Relay-Signature`.
+    `secrets` has a secret for each available signature profile. An event is signed with the profile that it names, or
+    with the first one if that is not available. If the profile `relay` is available, every request also gets
+    `Relay-Signature`. `headers` are added to every request, and override any others.
     """
 
     def __init__(
@@ -150,8 +151,9 @@ class Forwarder:
         self._headers = headers
         self._http = http
         self._destinations = {profile: _destination(url, profile, secret) for profile, secret in secrets.items()}
-        relay = SignatureProfile.RELAY
-        self._relay_signer = create_signer(relay, (secrets[relay],)) if relay in secrets else None
+        relay_profile = SignatureProfile.RELAY
+        has_relay_secret = relay_profile in secrets
+        self._relay_signer = create_signer(relay_profile, (secrets[relay_profile],)) if has_relay_secret else None
 
     def profile_for(self, event: ListenedEvent) -> SignatureProfile:
         """Return the profile that signs an event. An older Relay names no profile."""
@@ -161,7 +163,7 @@ class Forwarder:
         return next(iter(self._destinations))
 
     def format_problem(self, event: ListenedEvent) -> str | None:
-        """Return the reason why this run cannot sign in the format of the event's `hmac`, if there is one."""
+        """Explain why the event's custom `hmac` signature cannot be made. Return None if it can, or if it has none."""
         hmac = event.get("hmac")
         if not hmac:
             return None
@@ -177,14 +179,19 @@ class Forwarder:
         """Return the destination for an event, with the format of the endpoint that normally receives it."""
         destination = self._destinations[self.profile_for(event)]
         if event.get("hmac"):
-            # The format needs the secret as it was given, and can sign the extra headers.
+            # A custom signature needs the user's secret unchanged, which is the `relay` profile's secret. It can also
+            # cover the user's extra headers.
             secret = self._destinations[SignatureProfile.RELAY].secret
             destination = replace(destination, secret=secret, headers=tuple(self._headers.items()))
         fields: dict[str, Any] = {name: event.get(name) for name in FORMAT_FIELDS}
         return replace(destination, **fields)
 
     def post(self, event: ListenedEvent, vendor: VendorParts | None, *, in_own_format: bool) -> Response:
-        """Post an event once. Raise `httpx.HTTPError` if there is no response."""
+        """Post an event once. Raise `httpx.HTTPError` if there is no response.
+
+        `vendor` replaces the URL and body, and overrides headers. `in_own_format` applies the custom signature and
+        header names of the endpoint that normally receives the event.
+        """
         payload = vendor.body if vendor else b64decode(event["payload_base64"])
         profile = self.profile_for(event)
         delivery = _as_delivery(event, payload)
@@ -211,7 +218,7 @@ class Forwarder:
 
 
 def listeners_endpoint_id(profile: SignatureProfile) -> str:
-    """Return the endpoint ID that a listener's Ed25519 signatures cover."""
+    """Return the placeholder endpoint ID that the Ed25519 signatures of `relay listen` cover."""
     return signed_endpoint_id(profile, _NO_ID, None)
 
 

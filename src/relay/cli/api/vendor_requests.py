@@ -26,9 +26,12 @@ if TYPE_CHECKING:
 class VendorSigner:
     """Signs requests to `url` in their vendor's format.
 
-    It signs locally with `secret`, or asks Relay to sign with the source's real secret if `prefers_source` is set. It
-    also asks Relay if the vendor uses a public key, because only Relay has that signature. `note` reports why a request
-    stays unsigned.
+    By default it signs locally with `secret`. If the API key may sign for the source, it asks Relay in two cases:
+
+    - `prefers_source` is set, which means signing with the source's real secret.
+    - The vendor's signature is verified with a public key. It cannot be made locally, and only Relay has the original.
+
+    `note` reports why a request stays unsigned.
     """
 
     relay: ApiClient
@@ -44,7 +47,7 @@ class VendorSigner:
         return str(url.copy_with(raw_path=url.raw_path, userinfo=b""))
 
     def sign(self, event: ListenedEvent) -> VendorParts | None:
-        """Return the vendor's request, or None if real deliveries of the event are not signed that way.
+        """Return the event as a signed vendor request, or None if its real deliveries have no vendor signature.
 
         Also return None, with a note, if this command cannot produce the signature.
         """
@@ -90,7 +93,7 @@ class VendorSigner:
             now=time.time(),
             headers=[("content-type", event["content_type"])],
         )
-        if options.token_headers:
+        if options.token_headers:  # These headers hold the vendor's credentials.
             names = ", ".join(sorted(options.token_headers))
             self.note(
                 f"Withholding {names}. Use --source with an admin key and no secret, or pass your own with --header."

@@ -23,7 +23,7 @@ from relay.store.replication.barrier import cancel_and_wait
 INTERVAL_SECONDS = 2.0
 LOG_INTERVAL_SECONDS = 60.0
 MAX_COUNTERS_PER_TENANT = 500
-"""The most producers of one top-level tenant that are counted within one interval."""
+"""The maximum number of counters for one top-level tenant within one interval."""
 MAX_COUNTERS = 20_000
 """The same limit for all tenants together."""
 

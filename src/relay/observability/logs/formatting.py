@@ -112,9 +112,8 @@ class LogHandler(logging.Handler):
             line = self._formatter.format(record)
         except Exception as error:  # noqa: BLE001 - a logging failure must not crash the caller
             fields: dict[str, object] = {"detail": f"{record.name}: {type(error).__name__}"}
-            line = self._formatter.batch(
-                self._clock(), [LogEntry(logging.ERROR, "log_line_failed", fields)]
-            ).removesuffix("\n")
+            failure = LogEntry(logging.ERROR, "log_line_failed", fields)
+            line = self._formatter.batch(self._clock(), [failure]).removesuffix("\n")
         self._put(line + "\n", 1, important=record.levelno >= logging.WARNING)
 
     def write_entries(self, entries: Sequence[LogEntry]) -> None:
@@ -263,7 +262,7 @@ def _is_ours(record: logging.LogRecord) -> bool:
 
 
 def _event_and_fields(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
-    """Return a log record's event name and fields. For a third-party record, the only field is `message`."""
+    """Return a record's event name, and the fields that come from its message. Only a library's record has one."""
     if _is_ours(record):
         return record.getMessage(), {}
     return LIBRARY_MESSAGE, {"message": record.getMessage()}
@@ -283,6 +282,7 @@ def _traceback(formatter: logging.Formatter, record: logging.LogRecord) -> str:
 
 
 def _json(lines: Sequence[Mapping[str, object]]) -> str:
+    """Encode each mapping as one line of JSON, using only printable ASCII."""
     try:
         encoded = _ENCODER.encode_lines(lines)
     except (TypeError, ValueError, OverflowError):  # A value has no JSON form, or contains a lone surrogate.
@@ -300,6 +300,7 @@ def _json_safe(value: object) -> str | int | float | None:
 
 
 def _escaped(found: re.Match[str]) -> str:
+    """Return a character's JSON escape sequence."""
     return json.dumps(found[0]).strip('"') if found[0] != "\x7f" else "\\u007f"
 
 

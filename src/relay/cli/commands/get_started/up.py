@@ -24,11 +24,11 @@ if TYPE_CHECKING:
     import uvloop
 
     from relay.cli import demo as demos
-    from relay.cli import demo_portal as samples
+    from relay.cli import demo_portal as portal_demo
 else:
     uvloop = LazyModule("uvloop")
     demos = LazyModule("relay.cli.demo")
-    samples = LazyModule("relay.cli.demo_portal")
+    portal_demo = LazyModule("relay.cli.demo_portal")
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
 
@@ -101,13 +101,15 @@ def command(  # noqa: PLR0913 - one argument per option
         defaults = defaults | SINGLE_PROCESS_DEFAULTS
     settings = read_settings(ALL, command_line=command_line, command_defaults=defaults)
     configure_logging(settings)
+    # The workers' environment is built from `command_line`, so add the resolved values to it.
     if replicas != "1":
         command_line["RELAY_JOURNAL_QUORUM"] = str(settings.journal_quorum)
     command_line["RELAY_DATA_DIR"] = str(settings.data_dir.expanduser().absolute())
 
     def report(text: str) -> None:
         starts_with_word = text.partition(" ")[0].isalpha()  # A server's name or a path keeps its case.
-        streams.status({"progress": text}, text[0].upper() + text[1:] if starts_with_word else text)
+        sentence = text[0].upper() + text[1:] if starts_with_word else text
+        streams.status({"progress": text}, sentence)
 
     async def body(forked: ForkedWorkers, force_stop: asyncio.Event) -> None:
         stack = run_local_stack(
@@ -125,7 +127,7 @@ def command(  # noqa: PLR0913 - one argument per option
         async with stack as running, daily_backups(settings, container=container, log=report, warn=log_notice):
             await _welcome_and_demo(running, settings, streams, demo=demo)
             if demo_portal:
-                await asyncio.to_thread(samples.show_sample_organization, running, settings, streams)
+                await asyncio.to_thread(portal_demo.show_sample_organization, running, settings, streams)
             if not streams.json:
                 streams.line("\nPress Ctrl-C to stop.")
             await running.watch()
