@@ -29,7 +29,7 @@ def describe_row(endpoint: ExcludedEndpointShown) -> str:
 
 
 def footnote(listed: int, total: int) -> str:
-    """Return the note below the list. If `total` is 0, call this only for an event that has no deliveries."""
+    """Return the note below the list. An empty list needs one only if the event has no deliveries."""
     if total == 0:
         return "The event's customer or tenant has no endpoints. Other tenants' endpoints never get its events."
     note = "The reasons reflect today's settings."

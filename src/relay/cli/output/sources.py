@@ -179,7 +179,7 @@ def _describe_duplicate(duplicate: SourceLastDuplicate) -> str:
 
 
 def _next_steps(source: SourceShown, setup: Setup, has_rejections: bool) -> Iterator[str]:
-    """Yield a paragraph of advice for each thing that the user still has to do for a vendor source."""
+    """Yield paragraphs of advice on finishing a vendor source's set-up and on recovering its missed events."""
     provider = setup.provider
     if not source["last_event"]:
         yield provider.setup_help

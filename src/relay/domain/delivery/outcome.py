@@ -388,7 +388,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = retry_after_seconds(result, now)
-    # Throttling is only flow control if the endpoint accepts other events. It is free if the policy allows retries.
+    # A throttled attempt can be free if the endpoint accepts other events and the policy allows retries.
     is_flow_control = classification is _THROTTLED and has_recent_success and retry.max_attempts > 1
     verdict: Verdict
     if is_flow_control and free_attempts < MAX_FREE_ATTEMPTS:

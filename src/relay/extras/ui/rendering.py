@@ -117,7 +117,7 @@ def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tupl
     """
     groups: dict[str, list[tuple[str, str]]] = {}
     for name, description in catalog:
-        # The type of notices joins no group, because no wildcard matches it.
+        # `NOTICE_TYPE` joins no group, because no wildcard matches it.
         match = None if name == NOTICE_TYPE else _TYPE_PREFIX.match(name, len(shared))
         prefix = name[: match.end()] if match else ""
         groups.setdefault(prefix, []).append((name, description))

@@ -50,7 +50,7 @@ class InvalidResource(ValueError):
 
 
 class Resource(NamedTuple):
-    """A queue, topic, bus, stream or bucket. A bucket has no `account`, and only it has a percent-encoded `prefix`."""
+    """A queue, topic, bus, stream or bucket. A bucket has a percent-encoded `prefix` instead of an `account`."""
 
     scheme: str
     region: str
