@@ -67,7 +67,10 @@ class AuditShown(ResponseModel):
             action=entry.action,
             subject=entry.subject,
             name=entry.name,
-            changes=[AuditChange(field=c.field, hidden=c.hidden, old=c.old, new=c.new) for c in entry.changes],
+            changes=[
+                AuditChange(field=change.field, hidden=change.hidden, old=change.old, new=change.new)
+                for change in entry.changes
+            ],
             details=dict(entry.details),
         )
 
@@ -109,14 +112,14 @@ async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
         hides_users=ctx.customer_access is not None,
         hides_outside_actors=ctx.is_restricted,
     )
-    one_tenant = tenant if isinstance(tenant, str) else None
+    one_tenant = tenant if isinstance(tenant, str) else None  # None if the request covers several tenants.
     period = (isoformat(params.since), isoformat(params.until))
     # A cursor is valid only with the same filter values.
     bound_to = (one_tenant, params.actor, params.action, params.subject, *period)
-    listing = paging.Paginator("audit", _BY_TIME, bound_to)
-    before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paging.Paginator("audit", _BY_TIME, bound_to)
+    before = AUDIT_NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     page = await ctx.deps.store(AuditLog).list(tenant, matching, before=before, limit=params.limit)
     return AuditPage(
         data=[AuditShown.of(entry) for entry in page.items],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        next_cursor=None if page.next is None else paginator.write_cursor(page.next),
     )

@@ -68,6 +68,7 @@ class TokenState:
     retry_at: float = 0.0
     """The end of the `Retry-After` that came with `error`."""
     error: str = ""
+    """The error from a failed fetch."""
 
     def usable_token(self, now: float, rejected: Secret | None) -> Secret | None:
         """Return the token, or None if a new one is needed. `rejected` is a token that the receiver has rejected."""
@@ -127,9 +128,9 @@ def error_specificity(body: bytes) -> int:
 
     The two lower ranks may only mean that the server expected the other `ClientAuthentication`.
     """
-    vague = (None, "invalid_client")
+    vague_codes = (None, "invalid_client")  # In order of rank.
     code = json_object(body).get("error")
-    return vague.index(code) if code in vague else len(vague)
+    return vague_codes.index(code) if code in vague_codes else len(vague_codes)
 
 
 def json_object(body: bytes) -> dict[str, object]:

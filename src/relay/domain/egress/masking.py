@@ -14,7 +14,7 @@ from urllib.parse import unquote
 MASK = "***"
 """Placeholder for a credential. Sending it back in an update keeps the stored value."""
 
-_URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
+_URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<question_mark>\??)(?P<query>.*)", re.DOTALL)
 
 # A URL that is not HTTP, such as a queue's.
 _OTHER_SCHEME = re.compile(r"(?!https?:)[a-z][a-z0-9+]*://")
@@ -67,10 +67,10 @@ def mask_tokens(url: str) -> str:
     """Like `mask_endpoint_url`, but keep query values that neither look random nor have a name such as `token`."""
     if _OTHER_SCHEME.match(url):
         return url
-    path, mark, query = url.partition("?")
+    path, question_mark, query = url.partition("?")
     query = _NAMED_CREDENTIAL.sub(rf"\g<name>{MASK}", query)
     values = re.sub(r"[^&=]+", lambda part: MASK if looks_random(part[0]) else part[0], query)
-    return mask_url(path) + mark + values
+    return mask_url(path) + question_mark + values
 
 
 def url_credentials(url: str) -> list[str]:
@@ -162,7 +162,8 @@ def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
 
     parts = _split(url)
     query = "&".join(map(replace_in_parameter, parts["query"].split("&"))) if parts["query"] else ""
-    return (parts["origin"] or "") + _SEGMENT.sub(replace_in_segment, parts["path"]) + parts["mark"] + query
+    path = _SEGMENT.sub(replace_in_segment, parts["path"])
+    return (parts["origin"] or "") + path + parts["question_mark"] + query
 
 
 def _split(url: str) -> re.Match[str]:

@@ -40,7 +40,7 @@ def customer_defaults(*, organization: Mapping[str, Any], customer: Mapping[str,
 
 
 def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is_webhook: bool) -> dict[str, Any]:
-    """Return the defaults for an endpoint with the `given` fields.
+    """Return the defaults that a new endpoint inherits. `given` has the fields that its request sets.
 
     Only an ordinary HTTP endpoint (`is_webhook`) that does not sign as a vendor inherits the custom format.
     """
@@ -51,11 +51,9 @@ def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is
             if defaults.get(name) and _fits(inherited_format | {name: defaults[name]}, given):
                 inherited_format[name] = defaults[name]
         usable |= inherited_format
-    if (
-        defaults.get("hmac")
-        and defaults.get("signature") == SignatureProfile.NONE
-        and not {**usable, **given}.get("hmac")
-    ):
+    is_hmac_the_only_signature = defaults.get("hmac") and defaults.get("signature") == SignatureProfile.NONE
+    effective = {**usable, **given}
+    if is_hmac_the_only_signature and not effective.get("hmac"):
         usable["signature"] = SignatureProfile.STANDARD
     return usable
 
@@ -73,7 +71,8 @@ def _fits(format_fields: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
         return True
     try:
         check_format(EndpointConfig("", "", signature=profile, **format_fields))
-        # The Svix API has no field that turns `hmac` off. With another profile, an unfit secret is a mistake.
+        # The Svix API has no field that turns `hmac` off, so an endpoint skips an `hmac` that its secret cannot sign.
+        # With any other profile, the endpoint inherits it, and such a secret is an error.
         if profile is SignatureProfile.SVIX and "hmac" in format_fields and given.get("secret"):
             check_imported_secret(profile, format_fields["hmac"], given["secret"])
     except (InvalidOption, InvalidSecret):

@@ -42,7 +42,11 @@ def has_one_signature(hmac: Mapping[str, Any] | None) -> bool:
 
 
 def keeps_oldest_secret(profile: str, hmac: Mapping[str, Any] | None, overlap_seconds: float | None) -> bool:
-    """Return whether a rotation during an overlap replaces the newer secret, because that has signed nothing yet."""
+    """Return whether a second rotation during an overlap keeps the oldest secret and discards the newer one.
+
+    It does if the endpoint signs only with `hmac`, and that header holds one signature. The newer secret has then
+    signed nothing yet. The second rotation must have an overlap of its own.
+    """
     return overlap_seconds != 0 and profile == SignatureProfile.NONE and has_one_signature(hmac)
 
 
@@ -52,17 +56,18 @@ def rotation_warning(
     """Say what a rotation would do to a header that holds one signature. Return None for any other endpoint."""
     if hmac is None or not has_one_signature(hmac):
         return None
-    limit = f"{hmac['header']} holds only one signature."
+    limitation = f"{hmac['header']} holds only one signature."
     if not overlap_seconds:
-        return f"{limit} The new secret signs at once, so the receiver rejects requests unless it has that secret."
-    signer, dropped = "The secret that you replace", ""
+        return f"{limitation} The new secret signs at once, so the receiver rejects requests unless it has that secret."
+    signer = "The secret that you replace"
+    overlap_note = ""
     if is_overlapping and keeps_oldest_secret(profile, hmac, overlap_seconds):
         signer = "The secret in use"
-        dropped = " Rotating again discards the last rotation's secret, which has signed nothing yet."
+        overlap_note = " Rotating again discards the last rotation's secret, which has signed nothing yet."
     elif is_overlapping:
-        dropped = " A rotation during an overlap immediately stops the oldest secret, which signed it until then."
+        overlap_note = " A rotation during an overlap immediately stops the oldest secret, which signed it until then."
     return (
-        f"{limit}{dropped} {signer} signs the header for {_duration(overlap_seconds)} after the rotation, "
+        f"{limitation}{overlap_note} {signer} signs the header for {_duration(overlap_seconds)} after the rotation, "
         "and then the new secret does. Make the receiver accept both secrets before then."
     )
 

@@ -1,7 +1,7 @@
 """The rules for endpoints that customers configure, through portal sessions or with their own API keys.
 
-The organization's credentials never follow the endpoint to an origin that a customer chose. Further rules restrict
-sessions, and also keys if the organization has set `restrict_customer_keys`:
+Relay never sends the organization's credentials to an origin that a customer chose. More rules apply to "restricted"
+callers. These are portal sessions, and also customers' keys if the organization has set `restrict_customer_keys`:
 
 - They cannot raise an option above the organization's default.
 - Once they have chosen a URL, the endpoint reaches only public addresses, for the rest of its life.
@@ -9,11 +9,11 @@ sessions, and also keys if the organization has set `restrict_customer_keys`:
 - They never see the organization's credentials.
 
 A "credential" here is any part of an endpoint that can hold a secret: its URL, each header, `tls`, `oauth2`, its
-script, and the objects that its transport declares, such as `aws`.
+script, and the "declared" credentials that its transport defines, such as `aws` (in `EndpointConfig.credentials`).
 
-`EndpointConfig.portal_fields` records who set them. A plain entry means a portal session, and one with `KEY_PREFIX`
-means a customer's key. Unlisted credentials are the organization's. A key owns both kinds of entry, and a session owns
-only the plain ones.
+`EndpointConfig.portal_fields` lists the credentials that the customer set. An entry such as `url` means that a portal
+session set it, and `key:url` means that the customer's API key did. Unlisted credentials are the organization's. A key
+owns both kinds of entry, and a session owns only those without the prefix.
 """
 
 from __future__ import annotations
@@ -55,7 +55,10 @@ class CustomerAccess:
     is_restricted: bool
 
     def owned(self, config: EndpointConfig) -> set[str]:
-        """Return the credentials that this caller may see and move."""
+        """Return the names of the credentials that this caller may see, and may send to another URL.
+
+        For a session, a key's entries keep their prefix, so that they match no credential.
+        """
         return {name.removeprefix(KEY_PREFIX) if self.is_key else name for name in config.portal_fields}
 
     def entry(self, credential: str) -> str:
@@ -64,7 +67,7 @@ class CustomerAccess:
 
 
 SESSION = CustomerAccess(is_key=False, is_restricted=True)
-_KEY = CustomerAccess(is_key=True, is_restricted=False)
+_CUSTOMER_KEY = CustomerAccess(is_key=True, is_restricted=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +99,7 @@ class PortalCaps:
             yield "ack", "You cannot choose explicit acknowledgments."
 
     def _amounts(self, config: EndpointConfig) -> dict[str, float]:
+        """Return the effective value of each numeric option that has a cap."""
         retry = self.retry.with_overrides(config.retry or {})
         return {
             "rate_per_second": config.rate_per_second,
@@ -121,6 +125,7 @@ def header_field(name: str) -> str:
 
 
 def created_by_customer(access: CustomerAccess, config: EndpointConfig) -> EndpointConfig:
+    """Return a new endpoint in which every credential belongs to the customer."""
     config = _with_customer_script(config)
     fields = tuple(map(access.entry, _credentials(config)))
     return replace(config, public_only=access.is_restricted, portal_fields=fields)
@@ -134,7 +139,11 @@ def changed_by_organization(old: EndpointConfig, new: EndpointConfig) -> Endpoin
 def changed_by_customer(
     access: CustomerAccess, old: EndpointConfig, new: EndpointConfig, supplied: Collection[str]
 ) -> EndpointConfig:
-    """Return `new` without the credentials that the customer may not send to its new URL or token URL.
+    """Return the endpoint to store after a customer changed `old` into `new`.
+
+    If a URL has a new origin, or a declared credential changed, the organization's secret headers, `tls` and `oauth2`
+    are dropped. So are those of a customer's key, if the caller is a session. The result records which credentials the
+    customer now owns. It becomes `public_only` if a restricted customer chose its recipient.
 
     `supplied` names the credentials whose real values were in the request. Sending the current URL again does not count
     as choosing it.
@@ -146,14 +155,16 @@ def changed_by_customer(
         new = _with_customer_script(new)
         owned.add("transformation")
     if has_moved(old, new):
-        owned.update(new.credentials)  # The customer had to send them again.
+        owned.update(new.credentials)  # A move requires the customer to send the declared credentials again.
     new_urls = changed_urls(old, new)
-    # A declared credential can name a server too.
+    # Like a URL, a declared credential can name a server.
     has_new_credentials = new.credentials != old.credentials
     if has_new_credentials or _has_new_origin(old, new_urls):
         new = _with_only_owned_credentials(new, owned)
-    fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
-    # This metadata names a source. `implied_links` can give its secret to an endpoint that is not `public_only`.
+    callers_entries = [access.entry(name) for name in _credentials(new) if name in owned]
+    fields = [*callers_entries, *_unchanged_entries(old, new)]
+    # The `SECRET_SOURCE` metadata names a vendor source. Unless the endpoint is `public_only`, the `implied_links`
+    # module may then let it sign with that source's secret.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
     # Whether the change affects what the vendor's signature covers, or who receives it.
     directs_signature = new.sign_as_vendor and any(
@@ -201,7 +212,7 @@ def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, s
 
 def has_customer_credentials(config: EndpointConfig) -> bool:
     """Return whether a customer set the endpoint's declared credentials, such as `aws`."""
-    return not _KEY.owned(config).isdisjoint(config.credentials)
+    return not _CUSTOMER_KEY.owned(config).isdisjoint(config.credentials)
 
 
 def external_id(tenant_external_id: str, *, by_customer: bool) -> str:
@@ -218,7 +229,7 @@ def hides_script(access: CustomerAccess | None, config: EndpointConfig) -> bool:
 
 
 def exposes_secrets(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
-    """Return whether a customer is moving a hidden script, whose output can contain its secrets, elsewhere."""
+    """Return whether a customer is changing the recipient of a hidden script's output, which can contain secrets."""
     return has_moved(old, new) and hides_secrets(access, old)
 
 
@@ -240,12 +251,11 @@ def adds_private_url(old: EndpointConfig, new: EndpointConfig) -> bool:
 
 
 def exposes_url(config: EndpointConfig) -> bool:
-    """Return whether a customer's script could read a credential in the URL that the script's owner did not set."""
+    """Return whether a customer's script could read a credential in a URL that someone else set."""
     if masked_url(config) == config.url:
         return False
-    return any(
-        "transformation" in owned and "url" not in owned for owned in (SESSION.owned(config), _KEY.owned(config))
-    )
+    owned_by_caller = (SESSION.owned(config), _CUSTOMER_KEY.owned(config))
+    return any("transformation" in owned and "url" not in owned for owned in owned_by_caller)
 
 
 def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointConfig:
@@ -268,6 +278,7 @@ def _script(config: EndpointConfig) -> Script | None:
 
 
 def _with_customer_script(config: EndpointConfig) -> EndpointConfig:
+    """Mark the endpoint's script, if it has one, as written by the customer."""
     if config.transformation is None:
         return config
     script = replace(config.transformation.script, by_customer=True)

@@ -1,6 +1,7 @@
 """Validate the provider, options and secret of a vendor source.
 
-Only overrides are stored, so a source follows later corrections to its provider's defaults.
+A source stores only its "overrides", the options that it sets itself. It therefore follows later corrections to its
+provider's defaults.
 
 A "scheme" is one way to authenticate a request, such as an HMAC in a header. A "place" says where a request carries a
 value: `header:NAME`, `body:FIELD` or `query:NAME`. A "challenge" is a value that Relay echoes when a vendor tests the
@@ -55,14 +56,16 @@ _HEADER_NAME = re.compile(r"[A-Za-z0-9_-]{1,64}")
 _TYPE_PREFIX = re.compile(r"[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*")
 _QUERY_PLACE = re.compile(r"query:([!-~]{1,64})")
 _CHALLENGE_RESPONSE = re.compile(r"text|json:([A-Za-z0-9_.-]{1,64})|header:([A-Za-z0-9_-]{1,64})")
-# Browsers and proxies act on many headers, such as Set-Cookie and X-Accel-Redirect, but on none with these words.
+# The response headers that may echo a challenge. Browsers and proxies act on many headers, such as Set-Cookie and
+# X-Accel-Redirect, but on none with these words.
 _INERT_HEADER = re.compile(r"challenge|client-?id|hook|validation|verif")
-_IN_A_SIGNATURE = re.compile(r"[A-Za-z0-9+/=]")
+_SIGNATURE_CHARACTER = re.compile(r"[A-Za-z0-9+/=]")
 _TEXT = re.compile(r"[\t\r\n -~]{0,255}")
-_SIGNATURE = re.compile(r"signature|hmac|\bsign?\b")
+_SIGNATURE_HEADER = re.compile(r"signature|hmac|\bsign?\b")
 # Signatures, and the headers in which proxies repeat the ingest URL.
 _OTHER_CREDENTIAL = re.compile(r"hmac|jwt|\bsig\b|(forwarded|original)-(uri|url|path)")
-# A receiver's library could take a vendor's `svix-id` for Relay's `webhook-id`.
+# Headers that cannot be forwarded. Svix's are among them, because a receiver's library could mistake a vendor's
+# `svix-id` for Relay's `webhook-id`.
 _SET_BY_RELAY = frozenset({"accept", "accept-encoding", *PUBLIC_HEADERS, *SIGNATURE_HEADERS[SignatureProfile.SVIX]})
 
 
@@ -90,14 +93,14 @@ class VendorOptions:
     token_headers: frozenset[str]
     # The capitalization of header names, by lowercase name.
     spellings: Mapping[str, str] = field(compare=False)
-    # The headers that the source knows to be the vendor's, whatever their names suggest.
+    # The kind of each header that the source reads, verifies or forwards. It overrides the kind that the name suggests.
     declared_headers: Mapping[str, HeaderKind] = field(hash=False)
     challenge: Challenge | None
     subject_from: Place | None
     ordering_key_from: Place | None
     # None selects the installation's limit.
     max_payload_bytes: int | None
-    # None if the source does not set it.
+    # Whether to store rejected requests for a retry. None if the source does not set it.
     keep_rejected: bool | None
     _overrides: dict[str, Any] = field(hash=False)
 
@@ -115,9 +118,10 @@ def find_provider(name: str) -> Provider:
     if name in PROVIDERS:
         return PROVIDERS[name]
     similar = get_close_matches(name[:64].lower(), PROVIDERS, n=1, cutoff=0.8)
+    suggestion = f" (did you mean {similar[0]}?)" if similar else ""
     raise InvalidOption(
         "provider",
-        f"unknown provider{f' (did you mean {similar[0]}?)' if similar else ''}. For an unlisted vendor, "
+        f"unknown provider{suggestion}. For an unlisted vendor, "
         "use standard (Standard Webhooks or Svix), hmac (a signature in a header), basic (a password), "
         "api_key (a key in a header) or token (only a secret URL), and set type_prefix to the vendor's name. "
         f"The listed vendors are {', '.join(sorted(vendor.name for vendor in PROVIDERS.values() if vendor.checked))}",
@@ -125,22 +129,29 @@ def find_provider(name: str) -> Provider:
 
 
 def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_types: bool = False) -> VendorOptions:
-    """Validate a source's options, or raise `InvalidOption`. An absent or null option takes the provider's default."""
+    """Validate a source's options, or raise `InvalidOption`. An absent or null option takes the provider's default.
+
+    `has_former_types` means that the source dates from 0.4.0, and still builds event types as that release did.
+    """
     provider = find_provider(provider_name)
     given = _given(options, OPTION_NAMES, "")
     schemes = _parse_schemes(provider, given)
     forwarded = _parse_forwarded(given.get("forward_headers", provider.forward_headers), schemes)
     scheme_headers = [scheme.header for scheme in schemes]
-    tokens = frozenset(name for name in forwarded if header_kind(name) is HeaderKind.SECRET).difference(scheme_headers)
-    private_headers = [*scheme_headers, *tokens]
-    entries = provider.former_types if has_former_types and provider.former_types is not None else provider.types
-    types = tuple(tuple(map(_type_part, entry.split())) for entry in entries)
+    forwarded_secrets = frozenset(name for name in forwarded if header_kind(name) is HeaderKind.SECRET)
+    token_headers = forwarded_secrets.difference(scheme_headers)
+    private_headers = [*scheme_headers, *token_headers]
+    # A type rule is a text such as "header:x-github-event body:action".
+    type_rules = provider.former_types if has_former_types and provider.former_types is not None else provider.types
+    types = tuple(tuple(map(_type_part, rule.split())) for rule in type_rules)
     if "type_from" in given:
-        types = ((_parse_place("type_from", given["type_from"], private_headers),),)
+        type_place = _parse_place("type_from", given["type_from"], private_headers)
+        types = ((type_place,),)  # One rule with one part.
     ids = tuple(map(parse_type_from, provider.ids))
     if "id_from" in given:
         ids = (_parse_place("id_from", given["id_from"], private_headers),)
-    places = [*ids, *(part for entry in types for part in entry)]
+    places = [*ids, *(part for rule in types for part in rule)]
+    declared_headers = _declare_headers(schemes, places, forwarded) | dict.fromkeys(token_headers, HeaderKind.SECRET)
     return VendorOptions(
         provider=provider,
         schemes=schemes,
@@ -148,8 +159,8 @@ def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_
         types=types,
         ids=ids,
         forward_headers=forwarded,
-        token_headers=tokens,
-        declared_headers=_declare_headers(schemes, places, forwarded) | dict.fromkeys(tokens, HeaderKind.SECRET),
+        token_headers=token_headers,
+        declared_headers=declared_headers,
         challenge=_parse_challenge(provider, given, scheme_headers),
         subject_from=_parse_any_place("subject_from", given, private_headers),
         ordering_key_from=_parse_any_place("ordering_key_from", given, private_headers),
@@ -168,15 +179,20 @@ def changed_overrides(provider_name: str, old: Mapping[str, Any], change: Mappin
 def keep_equivalent(
     provider_name: str, old: Mapping[str, Any], new: Mapping[str, Any], *, has_former_types: bool
 ) -> dict[str, Any]:
-    """Return `new` with the value from `old` wherever both mean the same, such as null and the provider's default."""
+    """Return the `new` overrides, but keep each `old` value that has the same effect as the new one.
+
+    For example, null has the same effect as the provider's default value.
+    """
 
     def meaning(overrides: Mapping[str, Any]) -> object:
+        """Return a value that is equal for overrides with the same effect, or None if they are invalid."""
         try:
             options = parse_options(provider_name, overrides, has_former_types=has_former_types)
         except InvalidOption:
             return None
+        # Compare the response separately, because `options` omits it if the source has no challenge.
         response = overrides.get("challenge_response") or options.provider.challenge_response
-        return replace(options, _overrides={}), response  # Without a challenge, the options omit its response.
+        return replace(options, _overrides={}), response
 
     kept, wanted = dict(new), meaning(new)
     if wanted is None:
@@ -231,10 +247,10 @@ def _parse_challenge(provider: Provider, given: Mapping[str, Any], private_heade
     match = _CHALLENGE_RESPONSE.fullmatch(_text(option, given.get(option, provider.challenge_response)))
     if match is None:
         raise InvalidOption(option, "use text, json:FIELD or header:NAME, such as json:challenge")
-    header = (match[2] or "").lower()
+    json_field, header = match[1] or "", (match[2] or "").lower()
     if header and not _INERT_HEADER.search(header):
         raise InvalidOption(option, "use a header whose name contains challenge, clientid, hook, validation or verif")
-    return Challenge(place, match[1] or "", header) if place else None
+    return Challenge(place, json_field, header) if place else None
 
 
 def _type_part(text: str) -> TypeFrom | str:
@@ -242,6 +258,7 @@ def _type_part(text: str) -> TypeFrom | str:
 
 
 def _parse_place(option: str, value: object, private_headers: Sequence[str]) -> TypeFrom:
+    """Parse a `header:` or `body:` place. It cannot name one of `private_headers`, which hold credentials."""
     if not isinstance(value, str) or len(value) > MAX_TYPE_FROM_LENGTH:
         raise InvalidOption(option, f"use header:NAME or body:FIELD, with at most {MAX_TYPE_FROM_LENGTH} characters")
     try:
@@ -254,6 +271,7 @@ def _parse_place(option: str, value: object, private_headers: Sequence[str]) -> 
 
 
 def _parse_any_place(option: str, given: Mapping[str, Any], private_headers: Sequence[str]) -> Place | None:
+    """Parse an optional place, which can also be a `query:` place."""
     value = given.get(option)
     if value is None:
         return None
@@ -291,7 +309,10 @@ def _check_prefix(value: object) -> str:
 def _declare_headers(
     schemes: Sequence[Scheme], places: Sequence[TypeFrom | str], forwarded: Sequence[str]
 ) -> dict[str, HeaderKind]:
-    """Classify the headers that a source reads, verifies or forwards. Later assignments override earlier ones."""
+    """Classify the headers that a source reads, verifies or forwards. Later assignments override earlier ones.
+
+    `PROOF` is a value that is valid for one body, such as a signature. `SECRET` is valid for any request.
+    """
     read = [place.name for place in places if isinstance(place, TypeHeader)]
     signed = [name for scheme in schemes for name in scheme.signed_headers]
     kinds = {
@@ -307,8 +328,8 @@ def _declare_headers(
 
 
 def _is_signature(name: str) -> bool:
-    is_passed = header_kind(name) in (HeaderKind.PROOF, HeaderKind.ORDINARY)
-    return bool(_SIGNATURE.search(name)) and is_passed
+    reaches_handlers = header_kind(name) in (HeaderKind.PROOF, HeaderKind.ORDINARY)
+    return bool(_SIGNATURE_HEADER.search(name)) and reaches_handlers
 
 
 def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...]:
@@ -321,16 +342,19 @@ def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...
     for name in names:
         if name in passwords:
             raise InvalidOption(option, f"remove {name}: it holds the source's secret, which handlers already get")
-        if (
+        is_signature_or_token = (
             _is_signature(name)
             or header_kind(name) is HeaderKind.SECRET
             or any(name == scheme.header for scheme in schemes)
-        ):
+        )
+        if is_signature_or_token:
             continue
         if CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
-            is_passed = header_kind(name) in (HeaderKind.ORDINARY, HeaderKind.PROOF)
+            reaches_handlers = header_kind(name) in (HeaderKind.ORDINARY, HeaderKind.PROOF)
             cause = (
-                "only handlers can get it, and they do" if is_passed else "it can hold a user's or proxy's credential"
+                "only handlers can get it, and they do"
+                if reaches_handlers
+                else "it can hold a user's or proxy's credential"
             )
             raise InvalidOption(option, f"remove {name}: {cause}")
         # CGI and WSGI receivers cannot tell an underscore from a hyphen.
@@ -363,7 +387,7 @@ def parse_hmac(value: object) -> Hmac:
     _check_timestamp(scheme)
     prefixes = (scheme.prefix, scheme.timestamp_prefix or "")
     is_in_a_prefix = any(scheme.separator in prefix for prefix in prefixes)
-    if scheme.separator and (is_in_a_prefix or _IN_A_SIGNATURE.search(scheme.separator)):
+    if scheme.separator and (is_in_a_prefix or _SIGNATURE_CHARACTER.search(scheme.separator)):
         raise InvalidOption("hmac.separator", "use punctuation that occurs in neither a signature nor a prefix")
     return replace(scheme, lists_signatures=_expects_list(scheme))
 
@@ -377,7 +401,8 @@ def _expects_list(scheme: Hmac) -> bool:
 
 
 def _check_signed_text(scheme: Hmac) -> None:
-    option, others = "hmac.signed_text", []
+    option = "hmac.signed_text"
+    others = []  # The placeholders other than `{header:NAME}`.
     for placeholder in PLACEHOLDER.findall(scheme.signed_text):
         if not placeholder.startswith(HEADER_PLACEHOLDER):
             others.append(placeholder)

@@ -52,7 +52,8 @@ class ApiKey(Password):
         self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
     ) -> Headers:
         key = _credentials(secrets[0].encode(), b"bearer").decode()
-        return ((self.header, layout.template.replace("{secret}", key) or secrets[0]),)
+        as_vendor_wrote_it = layout.template.replace("{secret}", key)  # Empty if no layout was recorded.
+        return ((self.header, as_vendor_wrote_it or secrets[0]),)
 
 
 class BasicAuthentication(Password):
@@ -69,6 +70,6 @@ class BasicAuthentication(Password):
 
 
 def _credentials(value: bytes, scheme: bytes) -> bytes:
-    """Return a header's value without the name of this authentication scheme, in any case."""
+    """Remove a leading scheme name, such as `Bearer`, from a header's value. The name is case-insensitive."""
     name, _, rest = value.partition(b" ")
     return rest.strip() if name.lower() == scheme and rest.strip() else value

@@ -60,6 +60,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
 
 
 def _expires_at(ctx: Context, requested: datetime | None) -> datetime | None:
+    """Return a new key's expiry. The expiry of the caller's own credential is both the default and the limit."""
     own = None if ctx.caller.expiry is None else ctx.caller.expiry.at
     if requested is None:
         return own
@@ -67,13 +68,14 @@ def _expires_at(ctx: Context, requested: datetime | None) -> datetime | None:
         raise invalid_field("expires_at", "Use a time in the future.")
     if own is not None and requested > own:
         raise invalid_field("expires_at", f"A key cannot outlive yours, which expires at {timestamps.write(own)}.")
-    # The driver would store the last microsecond of the year 9999 as infinity.
+    # Round down to a millisecond, because the driver would store the last microsecond of the year 9999 as infinity.
     return requested.replace(microsecond=requested.microsecond // 1000 * 1000)
 
 
 @query()
 async def list_keys(ctx: Context, params: PageQuery) -> KeyPage:
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
+    # The extra row shows whether there is a next page.
     rows = await ctx.credentials.keys(ctx.tenant, before=before, limit=params.limit + 1)
     keys, cursor = _LISTING.page(rows, params.limit, lambda key: key.id)
     return KeyPage(data=[KeyShown.of(key) for key in keys], next_cursor=cursor)

@@ -11,7 +11,11 @@ from relay.store.db.migrate.names import is_relay_object
 
 @dataclass(frozen=True, slots=True)
 class DumpScope:
-    """Relay's schema and the other applications' relations in it that the role cannot read, as quoted SQL names."""
+    """The objects to dump, as quoted SQL names.
+
+    `schema` is Relay's schema. `unreadable` lists other applications' relations in it that the role cannot read, which
+    the dump must omit.
+    """
 
     schema: str
     unreadable: list[str]
@@ -33,6 +37,6 @@ async def find_outside_dependencies(database: Database, oids: list[int]) -> list
 
 
 async def find_lock_wait(database: Database, seconds: float) -> str | None:
-    """Describe a table lock that a session with this pool's name waits for."""
+    """Describe a table lock that a session is waiting for. Only sessions with this pool's `application_name` count."""
     description: str | None = await database.fetch_value("backup_lock_wait", timeout=seconds)
     return description

@@ -2,6 +2,8 @@
 
 Re-drives, replays and recoveries share these writes. To avoid deadlocks, a transaction locks deliveries, then all of
 its receipts in one call, then endpoint states.
+
+`is_bulk` marks deliveries as coming from a bulk re-drive, a replay or a recovery.
 """
 
 from __future__ import annotations
@@ -24,7 +26,7 @@ from relay.store.jobs.steps import Entropy
 
 @dataclass(frozen=True, slots=True)
 class RedriveEffect:
-    """The work to do after commit: whether to wake dispatchers, and which telemetry events to emit."""
+    """The work to do after the commit: whether to wake dispatchers, and which telemetry events to emit."""
 
     has_new_deliveries: bool = False
     events: tuple[TelemetryEvent, ...] = ()
@@ -36,19 +38,19 @@ class NewDelivery(NamedTuple):
     id: UUID
     receipt_id: UUID
     endpoint_id: UUID
-    day: date
+    day: date  # The day under which the journal stores the event.
 
 
 @dataclass(slots=True)
 class Requeuer:
-    """One transaction's writes for one tenant, and a tally of them."""
+    """Queues one tenant's deliveries within a transaction, and tracks the `effect` to apply after the commit."""
 
     connection: Connection
     tenant: str
     entropy: Entropy
     has_new_deliveries: bool = False
-    redriven: set[UUID] = field(default_factory=set)
-    closed: Counter[ReceiptOutcome] = field(default_factory=Counter)
+    redriven: set[UUID] = field(default_factory=set)  # The IDs of the re-driven receipts.
+    closed: Counter[ReceiptOutcome] = field(default_factory=Counter)  # How many receipts closed with each outcome.
 
     @property
     def effect(self) -> RedriveEffect:
@@ -57,7 +59,7 @@ class Requeuer:
         return RedriveEffect(self.has_new_deliveries, (*redriven, *closed))
 
     async def fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
-        """Run a statement whose first parameter is the tenant."""
+        """Run the SQL statement with this name. The tenant is passed as its first parameter."""
         return await on(self.connection).fetch(statement, self.tenant, *arguments)
 
     async def lock_receipts(self, receipts: Iterable[UUID]) -> list[asyncpg.Record]:
@@ -71,9 +73,11 @@ class Requeuer:
         *,
         is_bulk: bool,
     ) -> list[asyncpg.Record]:
-        """Start a new generation of the deliveries. Lock their receipts next, and then call `reopen`.
+        """Start a new generation of the deliveries, and return a row for each one that was restarted.
 
-        `which` selects among them by state. With `dead`, `until` also excludes those that died at that time or later.
+        The caller must then lock their receipts and pass the rows to `reopen`.
+
+        `which` selects deliveries by state. With `dead`, `until` also excludes those that died at that time or later.
         """
         return await self.fetch("redrive_deliveries", list(deliveries), which, until, is_bulk)
 
@@ -103,19 +107,17 @@ class Requeuer:
         self.has_new_deliveries |= bool(new)
 
     async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID, *, is_bulk: bool) -> list[UUID]:
-        """Give each locked receipt a delivery to the endpoint, and return their IDs."""
-        new = [
-            NewDelivery(
-                ids.delivery_id(receipt, self.entropy(ids.SIBLING_BYTES)), receipt, endpoint, ids.day_of(receipt)
-            )
-            for receipt in receipts
-        ]
+        """Give each locked receipt a delivery to the endpoint, and return the deliveries' IDs."""
+        new = []
+        for receipt in receipts:
+            delivery_id = ids.delivery_id(receipt, self.entropy(ids.SIBLING_BYTES))
+            new.append(NewDelivery(delivery_id, receipt, endpoint, ids.day_of(receipt)))
         await self.insert(new, is_bulk=is_bulk)
-        await self.fetch("expect_replayed", receipts)
+        await self.fetch("expect_replayed", receipts)  # Reopen each receipt, which now expects one more delivery.
         return [delivery.id for delivery in new]
 
     async def queue_behind_live(self, endpoint_by_delivery: Mapping[UUID, UUID]) -> None:
-        """Make deliveries that this transaction queued yield to the other deliveries of their endpoints."""
+        """Give these newly queued deliveries a lower priority than the other deliveries of their endpoints."""
         endpoints = list(set(endpoint_by_delivery.values()))
         await self.fetch("lock_endpoint_states", endpoints)
         await self.fetch("queue_behind_live", endpoints, list(endpoint_by_delivery))

@@ -41,6 +41,7 @@ class ReplayStore:
         """Start a replay. Return None if the endpoint does not exist. Can raise `TooManyJobs`."""
         async with self._database.transaction() as connection:
             if not spec.dry_run:
+                # Ask for a trial request, so that the replay need not wait for an open circuit breaker's cooldown.
                 await request_probes(connection, tenant, {endpoint_id: None})
             name = await on(connection).fetch_value("lock_replayed_endpoint", tenant, endpoint_id)
             if name is None:

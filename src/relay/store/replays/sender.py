@@ -1,10 +1,11 @@
 """Queue past events for one endpoint, on behalf of a replay or a recovery.
 
 The caller selects the events while their receipts are locked, so an event never gets a second delivery to the same
-endpoint. The deliveries yield to live events, like those of a bulk re-drive.
+endpoint. Live events take priority over these deliveries, as they do over those of a bulk re-drive.
 
-A page is a list of (receipt ID, event type) rows. An event skipped the endpoint if it got no delivery because the
-endpoint was disabled. At a `latest_only` endpoint, an event is outdated if it would overwrite a later one.
+- A "page" is a list of (receipt ID, event type) rows.
+- An event "skipped" the endpoint if it got no delivery because the endpoint was disabled.
+- At a `latest_only` endpoint, an event is "outdated" if it would overwrite a later one.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ def endpoint_rule(row: asyncpg.Record) -> Rule:
 
 
 class EventSender:
-    """One transaction's work on a page of events: match, lock, then queue. A dry run locks and changes nothing.
+    """One transaction's work on a page of events: match, lock, then queue. A dry run neither locks nor writes.
 
     `is_pinned` means that the endpoint's channels are payload versions. See has_default_channels.sql.
     """
@@ -53,12 +54,14 @@ class EventSender:
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
         self._outdated: set[UUID] = set()
-        self._before_forgotten: set[UUID] = set()  # Events that an erased or pruned event may have outdated.
-        self.maybe_outdated = 0
-        self.closed: tuple[ReceiptsClosed, ...] = ()
+        self._possibly_outdated: set[UUID] = set()  # Events that an erased or pruned event may have outdated.
+        self.maybe_outdated = 0  # How many of those `queue` left out.
+        self.closed: tuple[ReceiptsClosed, ...] = ()  # Telemetry for the receipts that `queue` closed as outdated.
 
     async def match(self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]) -> tuple[list[UUID], int]:
-        """Return the receipts of included types that the endpoint subscribes to, and the number examined.
+        """Return the page's receipts that the endpoint subscribes to, and the number of rows examined.
+
+        `includes` says whether the job covers an event type.
 
         If payloads are large, only the first part of the page is examined. An erased event matches by its type alone.
         """
@@ -72,17 +75,17 @@ class EventSender:
     async def match_skipped(
         self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
     ) -> tuple[set[UUID], int]:
-        """Return the receipts that the endpoint subscribed to when they skipped it, and the number examined.
+        """Like `match`, but for events that skipped the endpoint, and with the subscription that it had at the time.
 
-        It examines the page only up to the first change of the subscription.
+        The page is examined only up to the first event that skipped it under a different subscription.
         """
         receipts = [receipt for receipt, _ in page]
         subscriptions = await on(self._connection).fetch("subscriptions_when_skipped", self._endpoint, receipts)
         if not subscriptions:
             return set(), len(page)
         first, *later = subscriptions
-        unchanged = page[: later[0]["starts_at"]] if later else page
-        matched, examined = await self._match(endpoint_rule(first), unchanged, includes)
+        under_first = page[: later[0]["starts_at"]] if later else page
+        matched, examined = await self._match(endpoint_rule(first), under_first, includes)
         return set(matched).intersection(first["receipts"]), examined
 
     async def _match(
@@ -99,7 +102,8 @@ class EventSender:
             if includes(event_type) and rules.route(self._tenant, event_type):
                 wanted.append(receipt)
         if not rule.is_conditional and not has_reserved_type:
-            return wanted, len(page)
+            return wanted, len(page)  # The type alone decides, so there is no need to read the events.
+        # If payloads are large, the last of the `wanted` receipts stay `unread`, and the examined part ends there.
         events, unread = await read_events(self._connection, self._tenant, wanted)
         matched = []
         for receipt in wanted[: len(wanted) - len(unread)]:
@@ -121,21 +125,23 @@ class EventSender:
         return await self._read(receipts)
 
     async def _read(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:
+        """Return each event's delivery history, and note which events are erased, outdated or possibly outdated."""
         days = [ids.day_of(receipt) for receipt in receipts]
         rows = await self._requeuer.fetch("delivery_histories", self._endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX)
         self._erased = {row["receipt_id"] for row in rows if row["is_erased"]}
         self._outdated = {row["receipt_id"] for row in rows if row["is_outdated"]}
-        self._before_forgotten = {row["receipt_id"] for row in rows if row["precedes_forgotten"]}
+        self._possibly_outdated = {row["receipt_id"] for row in rows if row["precedes_forgotten"]}
         return rows
 
     async def _drop_outdated(self, selected: Sequence[asyncpg.Record]) -> list[asyncpg.Record]:
         """Return the events that are not outdated.
 
-        An outdated event that matched no routing rule gets a replaced delivery, or it would stay a dead letter. An
-        event that may be outdated is left as it is, and counted in `maybe_outdated`.
+        An outdated event that had matched no endpoint gets a delivery in the state `replaced`. It would otherwise stay
+        a dead letter. An event that is only possibly outdated is left out too, and counted in `maybe_outdated`.
 
-        `hold_latest_only` keeps new events from overtaking the checked ones, which delays them. Only a page with work
-        therefore takes that lock, and is then read again.
+        `hold_latest_only` takes a lock that keeps new events from overtaking these. The lock delays new events, so it
+        is taken only if there is something to queue. The events are then read again under the lock. The statement
+        returns no row unless the endpoint is `latest_only`.
         """
         if selected and not self._dry_run and await self._requeuer.fetch("hold_latest_only", [self._endpoint]):
             selected = await self._read([row["receipt_id"] for row in selected])
@@ -143,7 +149,7 @@ class EventSender:
                 closed = await replace_outdated(self._connection, self._tenant, dict.fromkeys(created, self._endpoint))
                 self.closed = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
         current = [row for row in selected if row["receipt_id"] not in self._outdated]
-        certain = [row for row in current if row["receipt_id"] not in self._before_forgotten]
+        certain = [row for row in current if row["receipt_id"] not in self._possibly_outdated]
         self.maybe_outdated = len(current) - len(certain)
         return certain
 
@@ -151,15 +157,15 @@ class EventSender:
         """Queue events that `lock` returned. Return how many were re-driven, got a new delivery, or had no payload."""
         selected = await self._drop_outdated(selected)
         sendable = [row for row in selected if row["receipt_id"] not in self._erased]
-        expired = len(selected) - len(sendable)
-        existing = [row["id"] for row in sendable if row["id"]]
-        missing = [row["receipt_id"] for row in sendable if not row["id"]]
+        erased_count = len(selected) - len(sendable)
+        existing_deliveries = [row["id"] for row in sendable if row["id"]]
+        without_delivery = [row["receipt_id"] for row in sendable if not row["id"]]
         if self._dry_run or not sendable:
-            return len(existing), len(missing), expired
-        redriven = await self._requeuer.restart(existing, "any", is_bulk=True)
+            return len(existing_deliveries), len(without_delivery), erased_count
+        redriven = await self._requeuer.restart(existing_deliveries, "any", is_bulk=True)
         await self._requeuer.reopen(redriven)
-        created = await self._requeuer.add_deliveries(missing, self._endpoint, is_bulk=True)
+        created = await self._requeuer.add_deliveries(without_delivery, self._endpoint, is_bulk=True)
         queued = [row["id"] for row in redriven] + created
         await self._requeuer.fetch("mark_replayed", queued)
         await self._requeuer.queue_behind_live(dict.fromkeys(queued, self._endpoint))
-        return len(redriven), len(created), expired
+        return len(redriven), len(created), erased_count

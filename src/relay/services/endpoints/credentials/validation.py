@@ -57,9 +57,9 @@ def read_oauth2(given: OAuth2Given | None, stored: OAuth2Options | None, policy:
     target = check_url(policy, url)
     if isinstance(target, EgressRejection):
         raise reject(ErrorCode.URL_REFUSED, TOKEN_URL_PREFIX + target.detail, reason=str(target.reason))
-    kept = {name: Secret(value) for name, value in stored.params.items()} if stored else {}
+    stored_params = {name: Secret(value) for name, value in stored.params.items()} if stored else {}
     params = {
-        name: _restore_secret(SecretStr(value), kept.get(name), "oauth2", "params", name).expose()
+        name: _restore_secret(SecretStr(value), stored_params.get(name), "oauth2", "params", name).expose()
         for name, value in given.params.items()
     }
     return OAuth2Options(target.url, given.client_id, secret, tuple(given.scopes), params)
@@ -72,7 +72,7 @@ def read_declared(
     credentials = {name: values for name, values in stored.items() if name not in given}
     for name, fields in given.items():
         if fields is not None:  # None removes the credential.
-            stored_values = stored.get(name, CredentialValues({}, {}))
+            stored_values = stored.get(name, CredentialValues(plain={}, secrets={}))
             credentials[name] = _read_values(CREDENTIALS[name], fields, stored_values, policy)
     return credentials
 
@@ -80,7 +80,7 @@ def read_declared(
 def _read_values(
     credential: Credential[Any], given: Mapping[str, Any], stored: CredentialValues, policy: EgressPolicy
 ) -> CredentialValues:
-    values = CredentialValues({}, {})
+    values = CredentialValues(plain={}, secrets={})
     for field in credential.fields:
         if not (value := given.get(field.name)):
             continue
@@ -125,7 +125,7 @@ def check_authorization(config: EndpointConfig) -> None:
 def _restore_secret(given: SecretStr, stored: Secret | None, *field: str) -> Secret:
     if given.get_secret_value() != MASK:
         return Secret(given.get_secret_value())
-    # A stored value is masked if its encryption key is lost.
+    # A stored value reads as `MASKED_SECRET` if its encryption key is lost.
     if stored is None or stored == MASKED_SECRET:
         raise _error(field, f"Relay has no stored value for the placeholder {MASK}. Send the real value.")
     return stored
