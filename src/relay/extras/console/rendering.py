@@ -35,6 +35,7 @@ NAVIGATION = tuple(link for links in NAVIGATION_GROUPS for link in links)
 ASSETS = Assets("/console/static", ("relay.extras.ui", "relay.extras.console"))
 
 
+# Maps a path prefix to the navigation link that its pages belong to.
 _SECTIONS = {href: href for href, _ in NAVIGATION} | {
     "/console/start": "/console/",
     "/console/receipts": "/console/events",

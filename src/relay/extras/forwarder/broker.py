@@ -63,7 +63,7 @@ class Reader(Protocol):
     """A subscription. It keeps its messages reserved, and returns the unacknowledged ones when it closes."""
 
     limit: str | None
-    """The broker's limit that kept the latest `receive` from reading further, and its remedy."""
+    """A message for the user if a broker's limit stopped the latest `receive`. It names the limit and the remedy."""
 
     async def receive(self, *, wait: bool) -> list[Message]:
         """Return the next messages, oldest first. If there are none and `wait` is set, wait briefly."""

@@ -9,7 +9,8 @@
 - During any other failure, the forwarder neither receives nor reconnects. An outage of Relay therefore uses up neither
   memory nor the broker's limit on redeliveries.
 
-Here, the source and the dead-letter queue are the user's own queues. `Deferred` is a failure to retry after a pause.
+Here, the source and the dead-letter queue are the user's own queues. A `Deferred` is a temporary failure, which the
+forwarder retries after a pause.
 """
 
 from __future__ import annotations
@@ -109,12 +110,16 @@ class Forwarder:
         return None if failure is None else Deferred(str(failure))
 
     def _defer_or_fail(self, context: str, error: BrokerError) -> Deferred:
-        """Return a failure to retry. End the command if retrying is useless, or a setting is wrong from the start."""
+        """Convert a broker's error to a temporary failure, or raise `CommandFailed` if retrying is useless.
+
+        A wrong setting ends the command only if the forwarder has never connected to the source.
+        """
         if isinstance(error, Unsupported) or (isinstance(error, Misconfigured) and not self._has_connected):
             raise CommandFailed(f"{context}: {error}") from error
         return Deferred(f"{context}: {error}")
 
     async def _consume(self) -> None:
+        """Connect to the source, and forward its messages until an error ends the connection."""
         stack = AsyncExitStack()
         try:
             async with broker_call():
@@ -132,7 +137,10 @@ class Forwarder:
             await disconnect(stack, self._progress.note)
 
     def _shrink_window(self, window: Window, error: Exception) -> BrokerError:
-        """Make the next window fit the disk, or the memory if there is no disk. The broker redelivers the messages."""
+        """Lower the capacity after the window's temporary file failed, and return an error that causes a reconnect.
+
+        The next window then fits the disk, or the memory if there is no disk. The broker redelivers the messages.
+        """
         size = max(window.used_bytes, self._capacity.memory_bytes) // 2
         self._capacity = self._capacity._replace(total_bytes=size)
         return BrokerError(
@@ -148,7 +156,7 @@ class Forwarder:
                 messages = await reader.receive(wait=not window.count)
             for message in messages:
                 window.add(message, self._format.to_item(message))
-            if reader.limit:
+            if reader.limit:  # The text describes the broker's limit that prevents further reading.
                 self._progress.report_failure(f"{_DELAYED} {reader.limit}")
         async with self._posting:
             outcomes = await self._publish_next(window)
@@ -172,8 +180,9 @@ class Forwarder:
         return next((outcome for outcome in outcomes.values() if isinstance(outcome, Deferred)), None)
 
     async def _publish_next(self, window: Window) -> dict[Message, Outcome]:
+        """Post the window's next batch to Relay, and return each message's outcome. Pause any rate-limited tenant."""
         batch = window.select(time.monotonic())
-        if isinstance(batch, tuple):
+        if isinstance(batch, tuple):  # The next message cannot be converted to an event.
             unreadable, rejection = batch
             return {unreadable: rejection}
         outcomes = await asyncio.to_thread(publish, self._relay, list(batch.values())) if batch else []
@@ -218,10 +227,10 @@ class Forwarder:
 
 
 def _stop_at(message: Message, explanation: str) -> Deferred:
-    """End the command at a rejected message that cannot be set aside, or else return a failure to retry.
+    """End the command, because a rejected message cannot be dead-lettered.
 
-    The command keeps running if the queue limits redeliveries. A supervisor's restarts would use up that limit, and the
-    broker would discard the unacknowledged messages.
+    If the message is a redelivery from a queue that limits redeliveries, return a temporary failure instead. A
+    supervisor's restarts would use up that limit, and the broker would discard the unacknowledged messages.
     """
     if not message.is_at_risk:
         raise CommandFailed(explanation)

@@ -1,4 +1,8 @@
-"""Read and write an SQS queue. A reader renews its messages' visibility timeout until they are deleted."""
+"""Read and write an SQS queue.
+
+SQS hides a received message from other readers for its visibility timeout. A reader "holds" its messages: it renews
+that timeout until it deletes them.
+"""
 
 from __future__ import annotations
 
@@ -33,18 +37,18 @@ from relay.transports.aws.connector.client import Attempt, Client, KeySource
 from relay.transports.aws.resources import Resource
 from relay.transports.aws.route import Server
 
-MAX_BATCH = MAX_ATTRIBUTES = 10
-MESSAGES_AT_ONCE = 10 * MAX_BATCH
+MAX_BATCH = MAX_ATTRIBUTES = 10  # SQS's limits on the messages in a call, and on the attributes of a message.
+MESSAGES_AT_ONCE = 10 * MAX_BATCH  # The messages in ten concurrent calls.
 POLL_SECONDS = 5
 
 MIN_VISIBILITY_SECONDS, MAX_VISIBILITY_SECONDS = 3, 60
-"""The bounds on the queue's own timeout. A longer one would only delay the messages of a killed forwarder."""
+"""The queue's visibility timeout is clamped to this range. A longer one would only delay a killed reader's messages."""
 
 AGE_FACTOR, MAX_RENEWAL_SECONDS = 2, 120
-"""A renewal adds this multiple of the time that a message has waited, up to a limit."""
+"""A renewal lasts for the visibility timeout plus `AGE_FACTOR` times the time held, up to `MAX_RENEWAL_SECONDS`."""
 
 MAX_IN_FLIGHT = 120_000
-"""SQS's quota. It is also how far a FIFO queue looks for a message group that has nothing in flight."""
+"""SQS's quota of hidden messages. A FIFO queue also offers no message beyond this many from its head."""
 
 MAX_HOLD_SECONDS = 11 * 3600
 """SQS refuses to hide a message for more than 12 hours."""
@@ -100,6 +104,8 @@ class _OverLimit(BrokerError):
 
 
 class _Api:
+    """The SQS API calls for one queue. An error response raises `BrokerError`."""
+
     def __init__(self, queue: Resource, client: Client, http: httpx.AsyncClient) -> None:
         self.is_fifo = queue.is_fifo
         self._url = f"{client.server.origin}/{queue.account}/{queue.name}"
@@ -117,6 +123,7 @@ class _Api:
         return dict(json.loads(response.result.snippet))
 
     async def call_for_each(self, action: str, handles: Sequence[str], **fields: object) -> None:
+        """Apply a batch action, such as `DeleteMessageBatch`, to any number of messages."""
         entries = [{"Id": str(index), "ReceiptHandle": handle, **fields} for index, handle in enumerate(handles)]
         for at in range(0, len(entries), MESSAGES_AT_ONCE):
             await self._call_in_batches(action, entries[at : at + MESSAGES_AT_ONCE])
@@ -155,10 +162,12 @@ class _Reader:
         self._held: dict[str, _Hold] = {}  # The unacknowledged messages by receipt handle, oldest first.
         self._near_limit: set[str] = set()  # The handles of those that have reached `_risky_receives`.
         self._check_depth_at = 0.0
-        self._changing = asyncio.Lock()  # Renewing a deleted message is an error.
+        self._changing = asyncio.Lock()  # Keeps renewals apart from deletions: renewing a deleted message is an error.
 
     async def receive(self, *, wait: bool) -> list[Message]:
-        if self._held and time.monotonic() - next(iter(self._held.values())).since > MAX_HOLD_SECONDS:
+        """Return the next messages. If a limit prevents further reading, describe it in `self.limit`."""
+        oldest = next(iter(self._held.values()), None)
+        if oldest is not None and time.monotonic() - oldest.since > MAX_HOLD_SECONDS:
             raise BrokerError("SQS hides a message for at most 12 hours, so the waiting ones must be received again")
         if self._near_limit or len(self._held) >= MAX_IN_FLIGHT:
             self.limit = _NEAR_RECEIVE_LIMIT if self._near_limit else _OVER_LIMIT
@@ -172,10 +181,13 @@ class _Reader:
             return []
         now = time.monotonic()
         for message in received:
-            self._held[message["ReceiptHandle"]] = _Hold(now, now + self._visibility_seconds / 3)
+            self._held[message["ReceiptHandle"]] = _Hold(since=now, renew_at=now + self._visibility_seconds / 3)
             if int(message["Attributes"].get("ApproximateReceiveCount", 1)) >= self._risky_receives:
                 self._near_limit.add(message["ReceiptHandle"])
-        self.limit = _TOO_DEEP if self._held and not received and await self._is_too_deep(now) else None
+        if self._held and not received and await self._is_too_deep(now):
+            self.limit = _TOO_DEEP
+        else:
+            self.limit = None
         return [self._parse(message) for message in received]
 
     async def _fetch(self, wait_seconds: int) -> list[dict[str, Any]]:
@@ -190,7 +202,10 @@ class _Reader:
         return list(response.get("Messages") or ())
 
     async def _is_too_deep(self, now: float) -> bool:
-        """Check now and then whether a FIFO queue has messages beyond its reach. SQS reports no error for this."""
+        """Return whether a FIFO queue has more messages than SQS offers to readers. SQS reports no error for this.
+
+        The queue is checked at most once every `DEPTH_CHECK_SECONDS`. In between, the result is False.
+        """
         if not self._api.is_fifo or now < self._check_depth_at:
             return False
         self._check_depth_at = now + DEPTH_CHECK_SECONDS
@@ -224,7 +239,7 @@ class _Reader:
                     note(f"Cannot extend the visibility timeout, so SQS may redeliver messages: {error}")
 
     async def _renew(self, due: Sequence[str]) -> None:
-        """Hide messages for longer as they age, so that renewing a large backlog takes few calls."""
+        """Renew the messages' visibility timeout. It grows with their age, so that a large backlog takes few calls."""
         async with self._changing:
             handles = [handle for handle in due if handle in self._held]
             if not handles:
@@ -263,8 +278,8 @@ class _Writer:
         attributes = {name: _attribute(value) for name, value in headers[:MAX_ATTRIBUTES]}
         fifo = {}
         if self._api.is_fifo:
-            # With a repeatable ID, SQS would drop a message that is moved back and rejected again.
             key = (message.key or b"relay").decode("latin-1")
+            # With a repeatable deduplication ID, SQS would drop a message that is moved back and rejected again.
             fifo = {"MessageGroupId": group_id(key), "MessageDeduplicationId": uuid4().hex}
         response = await self._api.call("SendMessage", MessageBody=body, MessageAttributes=attributes, **fifo)
         if not response.get("MessageId"):
@@ -278,6 +293,7 @@ def _attribute(value: bytes) -> dict[str, str]:
 
 
 def _text(value: bytes) -> str | None:
+    """Decode the value, or return None if SQS does not accept it as text."""
     try:
         text = value.decode()
     except UnicodeDecodeError:

@@ -1,4 +1,4 @@
-"""Serve the tools with the official SDK. Their names must not change, because users grant permissions by name."""
+"""Serve Relay's MCP tools with the official SDK. Tool names must not change: users grant permissions by name."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class _StrictServer(MCPServer[Any]):
 
 
 def serve(settings: Settings, *, payloads: bool) -> None:
-    """Serve requests until stdin closes."""
+    """Serve requests until stdin closes. With `payloads`, the tools may reveal events' payloads."""
     server = _StrictServer("relay", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
     tools = (*_TOOLS, get_payload) if payloads else _TOOLS
     for tool in tools:
@@ -73,11 +73,15 @@ def serve(settings: Settings, *, payloads: bool) -> None:
 
 
 def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., str]:
-    """Replace a tool's `reader` parameter with `customer`. Calls run concurrently, so each gets its own client."""
+    """Wrap a tool for the SDK. The wrapper takes a `customer` in place of the tool's first parameter, `reader`.
+
+    Calls run concurrently, so each gets its own API client.
+    """
 
     def call(customer: str, **arguments: object) -> str:
         selected = customer or settings.tenant
         tenant = None if selected == ALL_TENANTS else selected
+        # A `Disclosure` keeps secrets out of the text that a tool returns.
         show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
         try:
             return render(_run_tool(partial(tool, **arguments), settings, tenant, show))
@@ -90,14 +94,15 @@ def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., st
 
 
 def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
-    if tenant is not None and not is_reference(tenant):
+    """Connect to Relay's API and run the tool in the tenant. For an unknown tenant, suggest matching customers."""
+    if tenant is not None and not is_reference(tenant):  # It is neither an ID nor a uid, so it may be a name.
         _suggest_customers(settings, tenant, show)
         raise ToolError("No customer has this name. Pass its uid or its ID.")
     with connect(settings, tenant_header=False) as relay:
         reader = Reader(relay, tenant, show)
         if tenant is not None:
             try:
-                reader.enter()
+                reader.enter()  # This makes the first request in the tenant.
             except ApiError as error:
                 if error.status in TENANT_ERRORS:
                     _suggest_customers(settings, tenant, show)
@@ -106,7 +111,10 @@ def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | 
 
 
 def _suggest_customers(settings: Settings, text: str, show: Disclosure) -> None:
-    """Raise an error that lists the customers whom the text may mean, if any. Names are not unique, so never guess."""
+    """Search for customers that match the text, and raise `ToolError` with the list. Return if there are none.
+
+    Even a single match is only suggested, because names are not unique.
+    """
     with connect(settings, tenant_header=False) as relay:
         reader = Reader(relay, None, show)
         page: TenantPage | None = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)

@@ -1,7 +1,10 @@
 """Load the `event_types` and `schemas` sections of a configuration, and plan the changes that a file makes to them.
 
-`given` is the file's section. With `prune`, the plan also removes whatever that section does not list. A schema is
-removed by withdrawing it: it stays stored, but Relay no longer validates events against it.
+A catalog "entry" documents one event type, for example with a description.
+
+In the planning functions, `given` is the file's section. With `prune`, the plan also removes everything that the
+section does not list. A schema is removed by withdrawing it: it stays stored, but Relay no longer validates events
+against it.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 
 _PAGE_SIZE = 100
-_MAX_NAMED = 20
+_MAX_SCHEMA_WARNINGS = 20
 _MAX_LOADED_BYTES = 4 * MAX_CONFIG_BYTES  # Stored schemas can be indented.
 
 
@@ -41,21 +44,27 @@ class Catalog:
 
 
 async def load_catalog(ctx: Context) -> Catalog:
-    catalog, after, size = Catalog({}, {}), "", 0
+    catalog = Catalog(entries={}, schemas={})
+    after = ""
+    loaded_bytes = 0
     while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
         after = page[-1].type
         for row in page:
             if row.has_entry:
                 catalog.entries[row.type] = EventTypeShown.of(row).model_dump(include=set(EventTypeGiven.model_fields))
-                size = _bounded(size + len(row.entry.description) + len(row.entry.example or b""))
-            for name in (SchemaName(row.type, number) for number in row.numbers):
+                loaded_bytes += len(row.entry.description) + len(row.entry.example or b"")
+                _check_loaded_bytes(loaded_bytes)
+            for version in row.numbers:
+                name = SchemaName(row.type, version)
                 if stored := await ctx.schemas.read(ctx.tenant, name):
                     catalog.schemas[name] = stored.text
-                    size = _bounded(size + len(stored.text))
+                    loaded_bytes += len(stored.text)
+                    _check_loaded_bytes(loaded_bytes)
     return catalog
 
 
 async def load_type_names(ctx: Context) -> set[str]:
+    """Return the event types that have a catalog entry or a schema."""
     names: set[str] = set()
     after = ""
     while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
@@ -64,12 +73,10 @@ async def load_type_names(ctx: Context) -> set[str]:
     return names
 
 
-def _bounded(size: int) -> int:
-    """Return `size`, or reject the request if too many bytes have been loaded."""
+def _check_loaded_bytes(size: int) -> None:
     if size > _MAX_LOADED_BYTES:
         detail = "The catalog and schemas are too large for a configuration file. Manage them individually."
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=_MAX_LOADED_BYTES)
-    return size
 
 
 async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields], *, prune: bool) -> None:
@@ -81,21 +88,25 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
         async with plan.checking("event_types", name):
             event_types.check_name(name)
             old = catalog.entries.get(name)
-            resolved = plan.resolve_omitted(("event_types", name), fields, old or {}, dict(EventTypeGiven()))
-            entry = parse_body(EventTypeGiven, (old or {}) | resolved)
+            defaults = dict(EventTypeGiven())
+            # A field that the file omits keeps its value, unless this apply resets omitted fields to their defaults.
+            to_apply = plan.resolve_omitted(("event_types", name), fields, old or {}, defaults)
+            entry = parse_body(EventTypeGiven, (old or {}) | to_apply)
             new = catalog.entries[name] = dict(entry)
             write = partial(event_types.put_event_type, name=name, given=entry)
             if old is None:
                 plan.add("create", ("event_types", name), write, diff(None, new, fields))
-            elif names := differing(old, new):
-                plan.add("change", ("event_types", name), write, diff(old, new, names))
+            elif changed_fields := differing(old, new):
+                plan.add("change", ("event_types", name), write, diff(old, new, changed_fields))
     if len(catalog.entries) > MAX_EVENT_TYPES:
         plan.reject(("event_types",), f"A catalog can have at most {MAX_EVENT_TYPES:,} event types.")
 
 
 async def plan_schemas(ctx: Context, plan: Plan, catalog: Catalog, given: Fields, *, prune: bool) -> None:
+    """Plan to add the file's new schemas and to restore its withdrawn ones. A stored version cannot change."""
     added: dict[SchemaName, bytes] = {}
-    checked, new_count = {}, 0
+    checked = {}  # The result of validating each added schema.
+    new_count = 0
     for key, schema in given.items():
         async with plan.checking("schemas", key):
             name, text = schemas.read_name(key), msgspec.json.encode(schema)
@@ -145,13 +156,13 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
         is_covered = has_section or schema.type in config.event_types
         if is_covered and str(schema) not in config.schemas:
             names.append(str(schema))
-    prune = "--prune" if has_section else "--prune with `schemas: {}`,"
+    prune_advice = "--prune" if has_section else "--prune with `schemas: {}`,"
     plan.warnings += (
         f"{name} is not in the file, but stays active: Relay still validates events against it. "
-        f"To withdraw it, use {prune} or `relay schemas delete {name}`."
-        for name in names[:_MAX_NAMED]
+        f"To withdraw it, use {prune_advice} or `relay schemas delete {name}`."
+        for name in names[:_MAX_SCHEMA_WARNINGS]
     )
-    if len(names) > _MAX_NAMED:
+    if len(names) > _MAX_SCHEMA_WARNINGS:
         plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay active.")
 
 

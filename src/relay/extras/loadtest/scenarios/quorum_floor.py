@@ -52,59 +52,61 @@ class _PacedCommits:
         self._commits = commits
         self._barriers = barriers
         self._rate = rate
-        self._number = number
+        self._total = number
         self._quorum = quorum
         self._started_at = 0.0
         self._committed = 0
-        self._more = asyncio.Event()
+        self._has_new_commits = asyncio.Event()
+        # The measured durations in seconds. `QuorumBaseline` describes them.
         self._end_to_end, self._commit, self._barrier, self._confirmation = (array("d") for _ in range(4))
 
     async def run(self) -> QuorumBaseline:
         self._started_at = time.monotonic()
-        async with asyncio.timeout(self._number / self._rate + WAIT_SECONDS), asyncio.TaskGroup() as tasks:
+        async with asyncio.timeout(self._total / self._rate + WAIT_SECONDS), asyncio.TaskGroup() as tasks:
             # Like the gateway, run at most one commit and one barrier at a time, and batch the work that arrives in the
             # meantime. Relay can be faster, because it skips the barrier if the standbys already have the commit.
             tasks.create_task(self._commit_all())
             tasks.create_task(self._confirm_all())
         return QuorumBaseline(
-            percentiles(self._end_to_end),
-            percentiles(self._commit),
-            percentiles(self._barrier),
-            percentiles(self._confirmation),
-            len(self._barrier),
+            proven_ms=percentiles(self._end_to_end),
+            commit_ms=percentiles(self._commit),
+            barrier_ms=percentiles(self._barrier),
+            proof_ms=percentiles(self._confirmation),
+            barriers=len(self._barrier),
         )
 
     async def _commit_all(self) -> None:
+        """Commit on schedule. One real commit stands for all those that have become due since the last one."""
         async with self._commits.dedicated_connection() as connection:
-            while self._committed < self._number:
+            while self._committed < self._total:
                 started = time.monotonic()
-                due = min(int((started - self._started_at) * self._rate) + 1, self._number)
+                due = min(int((started - self._started_at) * self._rate) + 1, self._total)  # The first is due at once.
                 if due == self._committed:
                     await asyncio.sleep(TICK_SECONDS)
                     continue
-                await commit_barrier(connection)  # Here the commit waits only for the primary's disk.
+                await commit_barrier(connection)  # On this connection, a commit waits only for the primary's disk.
                 self._commit.append(time.monotonic() - started)
                 self._committed = due
-                self._more.set()
+                self._has_new_commits.set()
 
     async def _confirm_all(self) -> None:
         confirmed = 0
         async with self._barriers.dedicated_connection() as connection:
-            while confirmed < self._number:
-                await self._more.wait()
-                self._more.clear()
-                upto, started = self._committed, time.monotonic()
+            while confirmed < self._total:
+                await self._has_new_commits.wait()
+                self._has_new_commits.clear()
+                committed, started = self._committed, time.monotonic()
                 lsn = await commit_barrier(connection)
-                crossed = time.monotonic()
+                barrier_ended = time.monotonic()
                 while not (await read_replication_status(connection, lsn, check_session=True)).confirms(self._quorum):
                     pass  # The barrier already waited for replication, and each poll waits for the server.
                 ended = time.monotonic()
-                self._barrier.append(crossed - started)
-                self._confirmation.append(ended - crossed)
-                self._end_to_end.extend(
-                    ended - self._started_at - index / self._rate for index in range(confirmed, upto)
-                )
-                confirmed = upto
+                self._barrier.append(barrier_ended - started)
+                self._confirmation.append(ended - barrier_ended)
+                for index in range(confirmed, committed):
+                    scheduled_offset = index / self._rate
+                    self._end_to_end.append(ended - self._started_at - scheduled_offset)
+                confirmed = committed
 
 
 async def measure(dsn: str, rate: float, number: int, quorum: int) -> QuorumBaseline:
@@ -128,8 +130,8 @@ def main() -> None:
     parser.add_argument("--quorum", type=int, required=True, help="number of servers that must store each commit")
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        floor = runner.run(measure(os.environ["DATABASE_URL"], options.rate, options.number, options.quorum))
-    print_json(asdict(floor))
+        baseline = runner.run(measure(os.environ["DATABASE_URL"], options.rate, options.number, options.quorum))
+    print_json(asdict(baseline))
 
 
 if __name__ == "__main__":

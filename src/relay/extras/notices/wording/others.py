@@ -1,7 +1,9 @@
-"""Write the notices that list nothing: about a whole tenant, a whole organization or the installation.
+"""Write the notices about a whole tenant, a whole organization or the installation.
 
-An `Item` is one problem in a notice. Its `finding.problem` is None once the problem has ended, and its `report` has its
-times. A "producer" is an API key or application source that sends events. A failure is "widespread" if many of an
+A `Reader` is the recipient of a notice. An `Item` is one problem in a notice. Its `finding.problem` is None once the
+problem has ended. Its `report` says when the problem began (`since`) and when it was reported (`sent_at`).
+
+A "producer" is an API key or application source that sends events. A failure is "widespread" if many of an
 organization's customers fail at once.
 """
 
@@ -39,6 +41,7 @@ _DETECTION_MARGIN = timedelta(hours=1)
 
 
 def write_test(reader: Reader, delay: timedelta) -> Notice:
+    """Write a test notice. `delay` is how long an endpoint must fail before Relay reports it."""
     wait = format_seconds(delay.total_seconds())
     reminder = "" if reader.is_customer else "a daily reminder while it grows or blocks events, "
     text = (
@@ -54,10 +57,11 @@ def with_duration(notice: Notice, items: Sequence[Item]) -> Notice:
     for item in items:
         is_reminder = item.previous is not None and item.previous.kind is item.kind
         days.append((item.report.sent_at - item.report.since).days if is_reminder and item.report.since else 0)
-    if min(days) < 1:
+    shortest_days = min(days)
+    if shortest_days < 1:
         return notice
     headline, separator, rest = notice.text.partition("\n")
-    return notice._replace(text=f"{headline} (still, after {count(min(days), 'day')}){separator}{rest}")
+    return notice._replace(text=f"{headline} (still, after {count(shortest_days, 'day')}){separator}{rest}")
 
 
 def describe_expiry(item: Item) -> str:
@@ -66,9 +70,9 @@ def describe_expiry(item: Item) -> str:
 
 
 def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int, without_customer: int) -> Notice:
-    """Write the notice about `events` events that matched no endpoint.
+    """Write the notice about events that matched no endpoint.
 
-    `without_customer` counts those that an organization sent without naming a customer.
+    `events` is their number. `without_customer` counts those that an organization sent without naming a customer.
     """
     url = reader.link("dead-letters", reason="no_route")
     if item.kind is Kind.EVENTS_LOST:
@@ -95,6 +99,7 @@ def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int
 
 
 def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProducer]) -> Notice:
+    """Write the notice about producers whose events keep failing. If there are none, say that the problem ended."""
     if not producers:
         text = "No event has failed for a while. Check that the producers have sent the failed events again."
         return reader.notice(item.kind, "Producers' events no longer fail", text, url=reader.link(""))
@@ -121,7 +126,9 @@ def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
 
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
     """Write the notice about the backups, the disk, or an old PostgreSQL snapshot that slows Relay."""
-    kind, url, since = item.kind, reader.link(""), minute(item.report.since or item.report.sent_at)
+    kind = item.kind
+    url = reader.link("")  # The console's home page.
+    since = minute(item.report.since or item.report.sent_at)
     if kind in (Kind.BACKUP_FAILING, Kind.BACKUP_RECOVERED):
         facts = one_line(backups.describe_backups(installation.backups))[:_MAX_FACTS_LENGTH]
         effect = f"The problem began at {since}. It does not affect deliveries."
@@ -132,6 +139,11 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
         )
     if kind is Kind.OLD_SNAPSHOT_ENDED:
         return reader.notice(kind, snapshots.END_TITLE, f"Relay had reported it at {since}.", url=url)
+    return _write_disk(reader, item, installation, since, url)
+
+
+def _write_disk(reader: Reader, item: Item, installation: Installation, since: str, url: str | None) -> Notice:
+    kind = item.kind
     assert installation.disk is not None, "only a process that sees the disk reports it"
     available = disk.format_space(installation.disk.space.available)
     space = f"{available} is available for new events."

@@ -59,8 +59,8 @@ def _document(routes: Sequence[Route]) -> _Json:
         ref_template=_REFERENCE,
         schema_generator=_SchemaGenerator,
     )
-    contents: dict[type, _Json] = {}
-    queries: dict[type[Query], _Json] = {}
+    contents: dict[type, _Json] = {}  # Each model's OpenAPI `content` object.
+    queries: dict[type[Query], _Json] = {}  # The schemas of each query model's fields, by name.
     for (model, _), reference in references.items():
         contents[model] = {"application/json": {"schema": reference}}
         if issubclass(model, Query):
@@ -87,6 +87,7 @@ def _operation(route: Route, description: Description, contents: Mapping[type, _
         content = {"content": contents[model]} if model and status != HTTPStatus.NO_CONTENT else {}
         responses[str(status)] = {"description": HTTPStatus(status).phrase, **content}
     operation: _Json = {
+        # For example, `GET /app/{app_id}` gives `get_app_by_app_id`.
         "operationId": route.method.lower() + re.sub(r"\W+", "_", route.path.replace("{", "by_")).rstrip("_"),
         "summary": route.handler.__name__.replace("_", " ").capitalize(),
         "security": [] if route.permission is None else [{"token": []}],

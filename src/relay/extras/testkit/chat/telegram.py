@@ -42,6 +42,8 @@ ERRORS: Mapping[str, tuple[int, str]] = {
 GROUP_LIMIT = RateLimit(20, 60.0)
 """The rate limit per group or channel (https://core.telegram.org/bots/faq)."""
 
+_NO_LIMIT = RateLimit(requests=0, seconds=1.0)
+
 _BOT = re.compile(r"bot[0-9]+:[A-Za-z0-9_-]+")
 _PRIVATE = re.compile(r"[0-9]+")  # A private chat's ID. A group's is negative.
 _MENTION = re.compile(r"(?<!\w)@[A-Za-z0-9_]{3,32}(?!\w)")
@@ -56,7 +58,7 @@ class _Entity(msgspec.Struct):
 
 
 def _default_limit(chat: str) -> RateLimit:
-    return RateLimit(0, 1.0) if _PRIVATE.fullmatch(chat) else GROUP_LIMIT
+    return _NO_LIMIT if _PRIVATE.fullmatch(chat) else GROUP_LIMIT
 
 
 def make_service() -> FakeChatService:
@@ -78,9 +80,9 @@ def respond(service: FakeChatService, segments: tuple[str, ...], body: bytes, no
     chat = str(payload.get("chat_id") or "")
     if not chat:
         return _error(400, "Bad Request: chat_id is empty")
-    script = service.next_scripted_error(chat)
-    if script is not None:
-        return _scripted(script)
+    scripted_error = service.next_scripted_error(chat)
+    if scripted_error is not None:
+        return _scripted(scripted_error)
     wait = service.rate_limit_delay(chat, now)
     return _too_many(wait, header=True) if wait else _send(service, chat, payload, body, now)
 
@@ -124,6 +126,7 @@ def _utf16_length(text: str) -> int:
 
 
 def _scripted(script: ScriptedError) -> PlainResponse:
+    """Return the error that the chat was configured to simulate."""
     status, description = ERRORS[script.error]
     if script.error == "too_many":
         return _too_many(script.retry_after, header=script.header)

@@ -27,6 +27,7 @@ _GROUPS = {
 FIELDS = tuple(name for names in _GROUPS.values() for name in names)
 
 _BAD_PAIRS = "Write each line as name=value."
+_STATUS_DIGITS = 3
 
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
@@ -44,7 +45,10 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
 
 
 def cleared_secrets(form: Form) -> dict[str, str]:
-    """Return an empty value for each submitted field that holds a secret and must not be displayed again."""
+    """Return replacements for the submitted values that hold a secret, so that the form does not display it again.
+
+    A secret becomes empty, but the mask of a stored one stays. In `params`, only the secret values are removed.
+    """
     params, _ = _read_pairs(form, "params", {})
     for name, value in params.items():
         if name not in PUBLIC_PARAMS and value != MASK:
@@ -62,7 +66,10 @@ def cleared_secrets(form: Form) -> dict[str, str]:
 def edited_body(
     form: Form, before: Mapping[str, str], endpoint: Mapping[str, Any]
 ) -> tuple[dict[str, Any], dict[str, str]]:
-    """Return the request fields whose form values differ from `before`, and any errors by field."""
+    """Return a request body with only the fields that the user edited, and any errors by form field.
+
+    `before` has the form's values before the edit. `endpoint` is the stored endpoint.
+    """
     oauth2 = form.filled(*_OAUTH2)
     pattern, errors = read_filter(form)
     metadata, is_metadata_valid = _read_pairs(form, "metadata", endpoint.get("metadata", {}))
@@ -92,9 +99,10 @@ def _is_edited(form: Form, name: str, before: Mapping[str, str]) -> bool:
 
 
 def _read_pairs(form: Form, field: str, stored: Mapping[str, str]) -> tuple[dict[str, str], bool]:
-    """Return a text area's pairs, and whether every line is one.
+    """Parse a text area's `name=value` lines. Return the pairs, and whether every nonblank line has that form.
 
-    A stored pair whose text is unedited is kept as it is, because line breaks, `=` and outer spaces would not survive.
+    A `stored` pair that the user did not edit is copied instead of parsed. Parsing would damage a pair that has line
+    breaks, outer spaces, or `=` in its name.
     """
     text = _as_whole_lines(form.raw(field))
     pairs = {}
@@ -136,7 +144,7 @@ def read_filter(form: Form) -> tuple[object, dict[str, str]]:
 
 def _status(word: str) -> int | str:
     """Parse a status code. Other text is returned unchanged, so that validation reports it."""
-    return int(word) if word.isdecimal() and len(word) <= len("999") else word
+    return int(word) if word.isdecimal() and len(word) <= _STATUS_DIGITS else word
 
 
 def _split_lines(text: str) -> list[str]:

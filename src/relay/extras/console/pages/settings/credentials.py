@@ -1,7 +1,8 @@
 """List, create and revoke API keys, and manage the sources that are your own applications, not vendors.
 
 A secret appears only in the response that created it. Every destructive action asks for confirmation. A source's form
-sends the version of its secret in `seen`, so that a concurrent change is detected.
+sends the version of its secret in the field `seen`, so that a concurrent change is detected. A form that must not run
+twice, as after a page reload, is guarded by `reject_duplicate`.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ _OPERATOR_SCOPE = (Scope.OPERATOR, "Administer every tenant, and create and remo
 async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(KEYS, visit.request.query_params, ())
     result = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
-    # `home` is set if the user's key belongs to another tenant, and so is not in this list.
+    # Point out the user's own key. If `caller.home` is set, that key belongs to another tenant and is not in this list.
     callers_key = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
     scopes = (*_SCOPES, _OPERATOR_SCOPE) if visit.is_operator else _SCOPES
     return visit.page(
@@ -90,7 +91,8 @@ async def create_source(visit: PageVisit) -> Response:
             visit, form_errors(rejection, ("name", "auth", "certificate_subject", "type_from"))
         )
     source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, created.id), base_url(visit.request.scope))
-    warnings = [text for text in created.warnings if text not in source.warnings]  # Its page shows the others.
+    # Omit the warnings that the source's own page shows.
+    warnings = [text for text in created.warnings if text not in source.warnings]
     title = f"Source “{created.name}” created"
     if created.secret is not None:
         return _secret_page(visit, title, SOURCES, created.secret, warnings=warnings)
@@ -103,7 +105,8 @@ async def change_source(visit: PageVisit) -> Response:
     auth = visit.form.many("auth")
     subject = visit.form.text("certificate_subject") or None
     body: dict[str, object] = {"auth": auth, "type_from": visit.form.text("type_from") or None}
-    if subject is not None or Proof.MTLS not in auth:
+    keeps_stored_subject = subject is None and Proof.MTLS in auth
+    if not keeps_stored_subject:
         body["certificate_subject"] = subject
     source_id = visit.path_id(ids.SOURCE)
     try:
@@ -149,7 +152,10 @@ def _secret_page(
     ends_anonymity: bool = False,
     warnings: Sequence[str] = (),
 ) -> Response:
-    # Creating the first key ends anonymous access, so the user is signed out.
+    """Show a new secret, with a link to the `back` page. `until` is when the previous secret expires.
+
+    Creating the first key ends anonymous access (`ends_anonymity`), so the page then shows the user as signed out.
+    """
     actor = None if ends_anonymity else visit.caller.user_name or visit.caller.actor
     return visit.page(
         "settings/secret.html",

@@ -1,6 +1,7 @@
 """Sign in with an API key or single sign-on, and sign out.
 
-The key never appears in a URL, cookie or page. Signing in redirects only to console pages.
+The key never appears in a URL, cookie or page. Signing in redirects only to console pages. A "login" is one attempt at
+single sign-on, from the redirect to the identity provider until its callback.
 """
 
 from __future__ import annotations
@@ -98,8 +99,8 @@ async def finish_login(request: Request) -> Response:
     if is_head(request.scope):
         return RedirectResponse(SIGN_IN, 303)
     state = request.query_params.get("state", "")
-    secret, saved = read_login(request, state)
-    destination = safe_redirect(saved)
+    secret, saved_destination = read_login(request, state)
+    destination = safe_redirect(saved_destination)
     try:
         token = await _open_user_session(request, secret)
     except LoginFailed as failure:
@@ -154,6 +155,7 @@ def _form(
     error: str | None = None,
     token: str | None = None,
 ) -> Response:
+    """Render the sign-in form. `form_token` is its CSRF token, and `token` is a new visitor's session cookie."""
     deps: ConsoleDeps = request.app.state.deps
     view = {
         **layout_context(request, None),
