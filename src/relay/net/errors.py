@@ -16,6 +16,7 @@ from relay.domain.egress.rejection import EgressRejectionReason
 
 MAX_DETAIL_LENGTH = 300
 
+# The libcurl error codes for which pycurl has no constant.
 E_TOO_LARGE = 100
 E_SSL_CLIENTCERT = 98
 E_QUIC_CONNECT_ERROR = 96
@@ -23,7 +24,6 @@ E_HTTP3 = 95
 E_RECURSIVE_API_CALL = 93
 E_HTTP2_STREAM = 92
 E_UNRECOVERABLE_POLL = 99
-"""The libcurl error codes for which pycurl has no constant."""
 
 CLASSES: dict[int, ErrorClass] = {
     # The peer refused or closed the connection.
@@ -100,7 +100,7 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
 }
 
 NO_ROUTE_ERRNOS = frozenset({errno.EAFNOSUPPORT, errno.EADDRNOTAVAIL, errno.ENETUNREACH})
-"""The errors for an IPv6 address on a machine whose kernel lacks IPv6, that has it disabled, or that has no route."""
+"""The errors from connecting to an IPv6 address if the machine's IPv6 is missing, is disabled or has no route."""
 
 STALE_CONNECTION_CODES = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}

@@ -52,7 +52,7 @@ def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
 
 
 def _pinned_host(addresses: Sequence[str], port: int) -> tuple[str, list[str]]:
-    """Return a host that stands for the addresses, and the `resolve` option that defines it."""
+    """Return the host for libcurl to connect to, and the `resolve` option that maps that host to the addresses."""
     if len(addresses) == 1:
         return _in_brackets(addresses[0]), []
     # Add the addresses to libcurl's DNS cache under a synthetic hostname, so that libcurl tries them with Happy
@@ -98,7 +98,7 @@ class UrlRoute:
     def tunnel_address(self) -> str:
         """Return the address to request from a proxy. CONNECT takes only one, so IPv4 is tried first."""
         assert self.pin is not None, "the route must be resolved before a transfer uses it"
-        addresses = sorted(self.pin.addresses, key=lambda address: (":" in address, address))
+        addresses = sorted(self.pin.addresses, key=lambda address: (":" in address, address))  # Only IPv6 has colons.
         return addresses[self._tunnel_failures % len(addresses)]
 
     def note_tunnel_failure(self, address: str) -> None:

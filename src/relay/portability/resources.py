@@ -24,6 +24,7 @@ else:
 _CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 
 _AMPLE_MEMORY = 2**30
+"""With less memory than this, memory counts as scarce."""
 _WORKING_MEMORY = 384 * 2**20
 """The memory that Relay and its embedded database need, apart from buffers."""
 _MIN_BUFFER = 32 * 2**20
@@ -129,8 +130,8 @@ def hard_open_file_limit() -> int:
 def fitting_pool_size(requested: int, active: int, open_files: int) -> int:
     """Return the maximum number of outbound connections. Each of the `active` requests can always have one.
 
-    Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous clients may hold half, and
-    the rest is for authenticated clients, the database, other transports and DNS.
+    Idle connections grow the pool to at most a quarter of the file descriptors. Anonymous inbound clients may hold half
+    of the descriptors. The rest are for authenticated clients, the database, other transports and DNS.
     """
     return max(active, min(requested, open_files // 4))
 

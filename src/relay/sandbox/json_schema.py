@@ -7,8 +7,9 @@ exactly. A parsed payload is discarded after validation and never serialized aga
 Patterns normally run in linear time. A complex pattern has a lookaround or a backreference, or exceeds
 `MAX_PATTERN_BYTES`. Only the sandbox process may run one, because its CPU limit is the only bound.
 
-Patterns follow ECMA-262. Version 0.6.0 also stored patterns that work only in the native syntax of the Rust engines.
-Each is rewritten on its own, so that it does not change the meaning of the schema's other patterns.
+Patterns follow ECMA-262. The library runs them on one of two Rust engines: a linear-time one, or a backtracking one for
+complex patterns. Relay 0.6.0 also stored patterns that work only in those engines' native syntax. Each such pattern is
+rewritten on its own, so that the schema's other patterns keep their meaning.
 """
 
 from __future__ import annotations
@@ -52,6 +53,7 @@ _MAX_INTEGER_DIGITS = 1_000
 """Integers with more digits are parsed as `Decimal`, because parsing an `int` takes quadratic time."""
 
 MAX_EXPLAINED_SCHEMA_BYTES = 16 * 1024
+"""`check_draft_7` does not say why a larger schema is invalid."""
 
 
 class InvalidJson(ValueError):
@@ -111,7 +113,8 @@ def compile_with_complex_patterns(schema: object) -> CompiledSchema:
     try:
         return _compile_for_backtracking(schema)
     except _PatternRefused as refused:
-        # Version 0.6.0 stored schemas with a broken pattern in such an `if`, because its compiler skipped them.
+        # Relay 0.6.0 did not compile an `if` without `then` or `else`, so a stored schema can have a broken pattern
+        # there. Try again without those conditions.
         if (reduced := _without_unused_conditions(schema)) != schema:
             with suppress(SchemaCompileError):
                 return _compile_for_backtracking(reduced)
@@ -134,7 +137,7 @@ def _compile_for_backtracking(schema: object) -> CompiledSchema:
     """Compile with the backtracking engine. Refused patterns get a second try, in the form that 0.6.0 compiled."""
     schema = _rewritten(schema, for_backtracking_engine)
     try:
-        return _compile(schema, _backtracking())
+        return _compile(schema, _backtracking_options())
     except _PatternRefused as refused:
         if not _deserves_second_try(refused.pattern):
             raise
@@ -144,22 +147,23 @@ def _compile_for_backtracking(schema: object) -> CompiledSchema:
         if not _compiles(pattern) and _deserves_second_try(pattern):
             retried.add(pattern)
     schema = _rewritten(schema, lambda pattern: as_in_version_0_6(pattern) if pattern in retried else pattern)
-    return _compile(schema, _backtracking())
+    return _compile(schema, _backtracking_options())
 
 
 def _deserves_second_try(refused_pattern: str) -> bool:
+    """Return whether the pattern may compile in the form that Relay 0.6.0 used."""
     return backtracks(refused_pattern) or is_too_large(refused_pattern, _compiles)
 
 
 def _compiles(pattern: str) -> bool:
     try:
-        _validator({"pattern": pattern}, _backtracking(), mask=None)
+        _validator({"pattern": pattern}, _backtracking_options(), mask=None)
     except jsonschema_rs.ValidationError:
         return False
     return True
 
 
-def _backtracking() -> _PatternOptions:
+def _backtracking_options() -> _PatternOptions:
     return jsonschema_rs.FancyRegexOptions(
         backtrack_limit=sys.maxsize, size_limit=MAX_COMPLEX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES
     )
@@ -208,10 +212,12 @@ def _without_unused_conditions(schema: object) -> object:
 
 
 def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
+    """Build a validator whose errors say "the value" instead of quoting the payload. Raises `SchemaCompileError`."""
     try:
         return _validator(schema, patterns, mask="the value")
     except jsonschema_rs.ValidationError as error:
-        # A second try at a large pattern could use up the CPU limit, whose error has no location.
+        # Report a refused pattern now. Compiling a large one again could use up the CPU limit, and that error would
+        # have no location.
         if isinstance(error.kind, jsonschema_rs.ValidationErrorKind.Format) and error.kind.format == "regex":
             raise _PatternRefused(pointer(*error.instance_path), _refused_pattern(error)) from error
     try:
@@ -223,7 +229,7 @@ def _compile(schema: object, patterns: _PatternOptions) -> CompiledSchema:
 
 
 def _refused_pattern(error: jsonschema_rs.ValidationError) -> str:
-    """For `patternProperties`, the error's instance can be the subschema, whose name is the pattern."""
+    """Return the pattern that the error is about. For `patternProperties`, it can be the last key in the path."""
     return error.instance if isinstance(error.instance, str) else str(error.instance_path[-1])
 
 
@@ -232,7 +238,7 @@ def check_draft_7(schema: dict[str, object]) -> None:
     schema = {**schema, "$schema": "http://json-schema.org/draft-07/schema#"}
     if jsonschema_rs.meta.is_valid(schema):
         return
-    # To describe one error, the library builds an object for every invalid value below it.
+    # Explaining is costly: to describe one error, the library builds an object for every invalid value below it.
     if len(msgspec.json.encode(schema)) > MAX_EXPLAINED_SCHEMA_BYTES:
         raise SchemaCompileError(FieldError("", "It does not match the Draft 7 metaschema"))
     try:

@@ -63,11 +63,15 @@ def script_input(
 async def with_chat_message(
     transport: str, script: Script, given: ScriptInput, outcome: ScriptOutcome, run: RunScript
 ) -> ScriptOutcome:
-    """Add the message that a chat endpoint's script wrote, if its output is one. This may `run` the script again."""
+    """If a chat endpoint's script returned a chat message, return the outcome with that message added.
+
+    This may call `run` to run the script again, to learn whether a mention came from the script or from the event.
+    """
     driver = CHAT_TRANSPORTS.get(transport)
     if driver is None or not isinstance(outcome, Transformed):
         return outcome
-    authorship, fields = Authorship(script, given), driver.message_fields
+    authorship = Authorship(script, given)  # Tells the script's own text from text that it copied from the event.
+    fields = driver.message_fields
     try:
         written = read_message(outcome.body, fields, authorship, is_changed=outcome.body != given.payload)
         if written is None:
@@ -77,7 +81,8 @@ async def with_chat_message(
         return replace(outcome, message=driver.finish_message(written.message, authorship), omitted=written.omitted)
     except MessageTooLarge as error:
         return ScriptFailure(FailureKind.INVALID_OUTPUT, str(error))
-    except (ValueError, RecursionError):  # The engine accepts larger numbers and deeper nesting than any platform.
+    except (ValueError, RecursionError):
+        # The output is not a message. The script engine allows larger numbers and deeper nesting than any chat service.
         return outcome
 
 
@@ -115,8 +120,9 @@ class TransformedDestination:
         return self.original.timeout_seconds
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Outgoing:
+        """Build the request as the original destination would, with the script's output as the payload."""
         digest = sha256(self.output.body).digest()
-        if digest != claimed.payload_sha256:
+        if digest != claimed.payload_sha256:  # The event's content type and encoding do not describe a changed body.
             forwarded = tuple((name, value) for name, value in claimed.forwarded if name != ENCODING_HEADER)
             claimed = claimed._replace(content_type="application/json", forwarded=forwarded)
         claimed = claimed._replace(payload=self.output.body, payload_sha256=digest)
@@ -129,13 +135,14 @@ class TransformedDestination:
 
     def read(self, result: SendResult) -> SendResult:
         """Interpret a result, and also redact the script's variables, headers and additions to the URL."""
-        values = [*self.script.variables.values(), *dict(private_headers(self.output.headers.items())).values()]
+        secret_headers = dict(private_headers(self.output.headers.items()))
+        secrets = [*self.script.variables.values(), *secret_headers.values()]
         if not isinstance(self.original, HttpDestination):
-            return Redactor(find_credentials(values)).redact(self.original.read(result))
+            return Redactor(find_credentials(secrets)).redact(self.original.read(result))
         if self.output.url != self.destination.url:
             # Whatever the script added may come from its code, which a customer cannot read.
-            values += _url_values(self.output.url) - _url_values(self.destination.url)
-        redactor = build_redactor(self.destination, values, by_customer=self.script.by_customer)
+            secrets += _url_values(self.output.url) - _url_values(self.destination.url)
+        redactor = build_redactor(self.destination, secrets, by_customer=self.script.by_customer)
         return replace(self.original, redactor=redactor).read(result)
 
 
@@ -145,19 +152,21 @@ def _url_values(url: str) -> set[str]:
     values = set(path.split("/"))
     for parameter in query.split("&"):
         _, _, value = parameter.partition("=")
+        # A bare token has no value, or only the rest of its base64 padding.
         values.add(value.lstrip("=") or parameter)
     return values
 
 
 def _override(prepared: HttpDestination, output: Transformed) -> HttpDestination:
+    """Return the destination with the script's URL, method and headers. Its headers replace those of the same name."""
     headers = {name.lower(): (name, value) for name, value in (*prepared.static_headers, *output.headers.items())}
-    content_type = headers.pop("content-type", None)
+    _, content_type = headers.pop("content-type", (None, prepared.content_type))
     options = replace(prepared.options or RequestOptions(), method=HttpMethod(output.method))
     return replace(
         prepared,
         url=output.url,
         static_headers=tuple(headers.values()),
-        content_type=prepared.content_type if content_type is None else content_type[1],
+        content_type=content_type,
         options=None if options == RequestOptions() else options,
         public_only=prepared.public_only or output.public_only,
     )

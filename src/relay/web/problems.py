@@ -371,7 +371,7 @@ def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:
 
 
 def invalid(errors: Iterable[FieldError]) -> ProblemError:
-    """Return a `ProblemError` (`invalid`) that lists the field errors."""
+    """Return a `ProblemError` with the code `invalid` that lists the field errors. There must be at least one."""
     listed = [{"pointer": error.pointer, "detail": error.detail} for error in islice(errors, MAX_FIELD_ERRORS)]
     first = listed[0]
     where = f"{first['pointer']}: " if first["pointer"] else ""

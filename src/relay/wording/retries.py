@@ -1,8 +1,10 @@
 """Describe a change that shortens an endpoint's retries, or that sets a retry limit which is never reached.
 
-The warning has the retries `before` and `after` the change. Each has `usual` for most events, and `of_vendors` for
-vendors' events, which can have their own policy. `unused` names a limit in the request that is never reached, and
-`ended_by` names the limit that ends the retries first.
+A `RetryWarning` describes the retries `before` and `after` the change. Both have a number of attempts and a duration
+for most events (`usual`), and another for vendors' events (`of_vendors`), which can have their own policy.
+
+`ended_by` names the limit that ends the retries first. `unused` names a limit that the request set but that is never
+reached. It is "retry" if the endpoint's maximum age cuts off a retry policy that the request extended.
 """
 
 from __future__ import annotations
@@ -50,7 +52,7 @@ def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) 
     vendors_differ = (before.of_vendors, after.of_vendors) != (before.usual, after.usual)
     if warning.is_shorter_for_vendors and vendors_differ:
         if not (warning.is_shorter or warning.unused):
-            sentences.clear()
+            sentences.clear()  # There is nothing to warn about for other events.
         change = _instead_of(after.of_vendors.seconds, before.of_vendors.seconds)
         sentences.append(f"Retries of vendors' events end after {change}.")
     if warning.advice:
@@ -59,6 +61,7 @@ def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) 
 
 
 def _describe_advice(advice: Advice, *, with_flags: bool) -> str:
+    """Say which options to set instead, and which retries they would give."""
     usual, of_vendors = advice.outlook
     result = f"{usual.attempts} attempts over {_duration(usual.seconds)}"
     if of_vendors != usual:
@@ -71,6 +74,7 @@ def _describe_advice(advice: Advice, *, with_flags: bool) -> str:
 
 
 def _without_fractions(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert whole floats to integers, so that 60.0 is written as 60."""
     plain = dict(options)
     for name, value in options.items():
         if isinstance(value, dict):

@@ -53,6 +53,7 @@ def _finding(scope: str, activity: CustomerActivity) -> Finding:
     if not activity.is_widespread:
         return warning(CHECK, f"{summary} See `relay endpoints list --tenant '*'`.", note=summary.removesuffix("."))
     remedy = suggest_remedy(activity.shared_symptom)
+    # Be more specific if Relay knows of local causes for the most common error.
     if activity.shared_symptom is not None and (causes := suspects(activity.common_error)):
         remedy = f"{describe_error(activity.common_error)}. The cause may be on your side. Check {causes}"
     return failure(

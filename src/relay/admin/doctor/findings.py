@@ -35,7 +35,7 @@ class Finding:
     """The result of one check. `text` is a single line that includes the remedy if there is a problem.
 
     Findings about the same `subjects` are printed as one entry. A finding with a `note` is only a measurement, such as
-    the number of dead letters. The `note` is its short form, for the output's line of notes.
+    the number of dead letters. The `note` is its short form, which the output can list on a separate line of notes.
     """
 
     check: str

@@ -24,7 +24,7 @@ class ScriptCache:
     def __init__(self, load: Callable[[UUID, int], Awaitable[Script | None]]) -> None:
         self._load = load
         self._connections = asyncio.Semaphore(MAX_LOADS)
-        self._tenants: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        self._tenant_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         # Maps (endpoint, revision) to the script and the endpoint configuration for which it was loaded.
         self._scripts: OrderedDict[tuple[UUID, int], tuple[Destination, Script]] = OrderedDict()
 
@@ -38,17 +38,18 @@ class ScriptCache:
     @asynccontextmanager
     async def turn(self, tenant: str) -> AsyncIterator[None]:
         """Wait for the tenant's turn at the database. At most one query of each other tenant goes first."""
-        lock = self._tenants.setdefault(tenant, asyncio.Lock())
+        lock = self._tenant_locks.setdefault(tenant, asyncio.Lock())
         async with lock, self._connections:
             yield
 
     def _find(self, destination: Destination, revision: int) -> Script | None:
         key = destination.endpoint_id, revision
         loaded_for, script = self._scripts.pop(key, (None, None))
-        # Reload a revision along with its endpoint. A change can delete it, and a failover can reuse its number.
+        # An entry is stale once its endpoint has been reloaded. A change can delete the revision, and a failover can
+        # reuse its number.
         if script is None or loaded_for is not destination:
             return None
-        self._scripts[key] = destination, script
+        self._scripts[key] = destination, script  # Reinsert it as the most recently used entry.
         return script
 
     async def _add(self, destination: Destination, revision: int) -> Script | None:

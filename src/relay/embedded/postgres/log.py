@@ -80,9 +80,9 @@ class LogFollower:
             if self._log.size() < self._position:  # The log was rotated.
                 self._position = 0
             file.seek(self._position)
-            complete, _, _ = file.read().rpartition(b"\n")
+            complete, newline, _ = file.read().rpartition(b"\n")
         if complete:
-            self._position += len(complete) + 1
+            self._position += len(complete) + len(newline)
             yield from complete.decode(errors="replace").splitlines()
 
 

@@ -46,7 +46,10 @@ def create_slots(client: PsqlClient, names: tuple[str, ...]) -> None:
 def standby_statuses(client: PsqlClient, names: tuple[str, ...], seconds: float) -> Mapping[str, StandbyStatus]:
     """Query the primary for the status of each standby. May raise `QueryFailed`."""
     rows = client.query(_STANDBY_STATUS.format(names=",".join(names)), timeout=seconds)
-    return {name: StandbyStatus(state == "streaming", state != "", slot == "lost") for name, slot, state in rows}
+    return {
+        name: StandbyStatus(streaming=state == "streaming", connected=state != "", lost=wal_status == "lost")
+        for name, wal_status, state in rows
+    }
 
 
 def replay_position(client: PsqlClient, seconds: float) -> str:

@@ -24,13 +24,13 @@ from relay.transports.http.handler import HandlerRequest
 
 @dataclass(frozen=True, slots=True)
 class OwnFormat:
-    """An endpoint's `hmac` and event headers. Names keep the case that the user gave, and secrets are newest first."""
+    """An endpoint's `hmac` signature and event headers. Header names keep the case that the user gave."""
 
     id_header: str | None
     type_header: str | None
-    hmac: dict[str, str]
-    scheme: Hmac | None
-    secrets: tuple[Secret, ...]
+    hmac: dict[str, str]  # The option as the user wrote it.
+    scheme: Hmac | None  # The parsed option, or None if the endpoint has no `hmac`.
+    secrets: tuple[Secret, ...]  # The current secret, and then the previous one, if any.
 
     @classmethod
     def of(cls, destination: Destination) -> OwnFormat | None:
@@ -50,10 +50,11 @@ class OwnFormat:
     ) -> OutboundRequest:
         """Return the request with the format's headers. A script's `custom` headers can replace the ID and type."""
         event_id = claimed.event_id
+        # HTTP would strip an ID's outer whitespace, so such an ID needs the encoding that also escapes spaces.
         encode = encode_header_value if event_id == event_id.strip() else encode_header_id
-        chosen = {name.lower() for name, _ in custom}
+        set_by_script = {name.lower() for name, _ in custom}
         for name, value in ((self.id_header, encode(event_id)), (self.type_header, claimed.type)):
-            if name and name.lower() not in chosen:
+            if name and name.lower() not in set_by_script:
                 request.headers = _with_header(request.headers, name, value)
         if self.scheme is None:
             return request
@@ -63,13 +64,17 @@ class OwnFormat:
         return self._sign(request, self.scheme, secrets, timestamp)
 
     def _sign(self, request: OutboundRequest, scheme: Hmac, secrets: tuple[Secret, ...], now: int) -> HandlerRequest:
+        """Add the timestamp and signature headers. The result names its signature, so that it can be redacted."""
         headers = request.headers
         if name := self.hmac.get("timestamp_header"):
+            # A timestamp format is defined by an example of it.
             example = FORMATS.get(self.hmac.get("timestamp_header_format", ""), scheme.timestamp_example)
             headers = _with_header(headers, name, format_timestamp(now, example))
+        # The scheme also verifies vendors' requests, so it takes the request in the form in which a receiver sees it.
         received = [(name.lower().encode(), value.encode().strip()) for name, value in headers]
         unsigned = VendorRequest("POST", request.url, received, request.body)
-        signature = dict(scheme.sign(unsigned, [secret.expose() for secret in secrets], now))[scheme.header]
+        signature_headers = dict(scheme.sign(unsigned, [secret.expose() for secret in secrets], now))
+        signature = signature_headers[scheme.header]
         return HandlerRequest(
             url=request.url,
             display_url=request.display_url,

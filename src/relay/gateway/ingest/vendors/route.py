@@ -1,13 +1,18 @@
 """`/in/<token>`: accept one event from a vendor, or respond to its handshake.
 
-An event is verified against the cached source, and the append fails if that source has changed. Every other outcome is
-confirmed against the latest credentials, so a new URL or secret works at once on every gateway.
+A request is first verified against the cached source. If it holds a valid event, Relay appends that to the journal, and
+the append fails if the source has changed. Every other outcome, such as a rejection, is checked again against the
+latest credentials. A new URL or secret therefore works at once on every gateway. Those checks use `latest_paced`, which
+spaces out its queries so that anonymous requests cannot keep the database busy.
 
 A compressed body is expanded and verified without an `await` in between, and stays expanded only if it is authentic.
 Anonymous requests therefore hold one expanded body at most, beyond the bytes that `relay.web.anonymous` counts.
 
 A rejection is recorded in up to three ways. It is shown as the source's `last_rejection`, it is counted, and the
-request is kept (stored) for a later retry. A large request first waits for a turn at the memory: see `large_bodies`.
+request is kept (stored) for a later retry.
+
+A large body is first written to a temporary file, its `Upload`. The request then waits for its "turn", which comes when
+the body fits in memory. See `large_bodies`.
 """
 
 from __future__ import annotations
@@ -67,9 +72,8 @@ class _Request(Arrival):
     token: str = ""
     source: VendorSource | None = None
     owner: Owner = ()  # The (organization, tenant, source) whose share of the gateway's memory the request uses.
-    # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
-    is_shown: bool = True
-    is_counted: bool = True
+    is_shown: bool = True  # Whether a rejection becomes the source's `last_rejection`.
+    is_counted: bool = True  # Whether a rejection is also counted and kept.
     may_expand_to_large: bool = False  # Whether the body is compressed, and may exceed `LARGE_BYTES` once decompressed.
     # The wait for a turn, which does not count toward a signature's age.
     waited: timedelta = timedelta()
@@ -80,6 +84,7 @@ class VendorHandler(IngestHandler):
 
     accepts_any_method = True
     masked_path = INGEST_PATH + "{token}"
+    # A vendor's request cannot use Relay's own headers, except for the hop count that detects loops.
     ignores = frozenset(name for name in INGEST_HEADERS if name.startswith(b"relay-")) - {HOPS}
 
     def __init__(
@@ -133,7 +138,8 @@ class VendorHandler(IngestHandler):
         self, scope: Scope, request: _Request, source: VendorSource, body: RequestBody, upload: Upload
     ) -> VendorRequest:
         """Read the request, and wait for its turn if it is large."""
-        limit, body.spool = self._events.size_limit(source), upload
+        limit = self._events.size_limit(source)
+        body.spool = upload  # `upload.size` stays 0 unless the body is large enough to go to the file.
         with_body = partial(
             VendorRequest,
             scope["method"],
@@ -175,6 +181,7 @@ class VendorHandler(IngestHandler):
             self._emit(VendorRequestRejected(source.provider))
 
     def _log_dropped(self, source_id: UUID, problem: Problem) -> None:
+        """Log a dropped request, at most once per source every `REPORT_SECONDS`."""
         now = self._runtime.monotonic()
         self._logged_at = {key: at for key, at in self._logged_at.items() if now < at + REPORT_SECONDS}
         if source_id not in self._logged_at:
@@ -185,10 +192,10 @@ class VendorHandler(IngestHandler):
     def _find_source(self, request: _Request, latest: CredentialSet) -> VendorSource:
         """Find the request's source in `latest`, and store both on the request. Raise `ProblemError` for a bad URL."""
         request.credentials = latest
-        request.source, until = latest.ingest_url(request.token)
+        request.source, url_expires_at = latest.ingest_url(request.token)
         if request.source is None:
             raise ProblemError(responses.UNKNOWN_URL)
-        if self._runtime.monotonic() >= until:
+        if self._runtime.monotonic() >= url_expires_at:
             raise ProblemError(responses.EXPIRED_URL)
         return request.source
 
@@ -200,7 +207,7 @@ class VendorHandler(IngestHandler):
             source, outcome = await self._verify(request, source, sent)
             provider = PROVIDERS[source.provider]
             if provider.uses_basic_authentication and sent.header("authorization"):
-                self._challenges.forget(source.id, sent.body)
+                self._challenges.forget(source.id, sent.body)  # This may repeat a request that `_hold` is holding.
             if isinstance(outcome, Rejection):
                 # Some vendors sign a request wrongly on purpose, to test that it is rejected.
                 request.is_shown = not is_verification_test(provider, sent, outcome)
@@ -239,25 +246,30 @@ class VendorHandler(IngestHandler):
     async def _verify(
         self, request: _Request, cached: VendorSource, sent: VendorRequest
     ) -> tuple[VendorSource, Outcome]:
-        """Verify the request against the cached source. Unless that yields an event, use the latest source instead."""
-        source, outcome = cached, self._receive(request, cached, sent)
+        """Verify the request, and return the source that was used and the outcome.
+
+        The cached source is tried first. If that yields no event, the latest version of the source decides.
+        """
+        source, outcome = cached, self._verify_against(request, cached, sent)
         if not isinstance(outcome, VendorEvent):
             if request.may_expand_to_large:
                 self._uploads.rest(request.owner)  # The decompression was wasted, so delay this source's next one.
             source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
-                outcome = self._receive(request, source, sent)
+                outcome = self._verify_against(request, source, sent)
         if isinstance(outcome, Problem):
             raise ProblemError(outcome)
         return source, outcome
 
-    def _receive(self, request: _Request, source: VendorSource, sent: VendorRequest) -> Outcome | Problem:
+    def _verify_against(self, request: _Request, source: VendorSource, sent: VendorRequest) -> Outcome | Problem:
         return self._events.verify(source, sent, self._runtime.now() - request.waited)
 
     async def _latest_limit(self, request: _Request) -> int:
+        """Return the source's current size limit, which can differ from the cached one."""
         return self._events.size_limit(self._find_source(request, await self._cache.latest_paced()))
 
     async def _keep(self, scope: Scope, request: _Request, source: VendorSource, body: bytes, cause: Rejection) -> None:
+        """Store a rejected request for a later retry, if the source keeps such requests."""
         if source.options is None or not is_worth_keeping(source.options, scope["method"], cause):
             return
         headers = needed_headers(source.options, scope["headers"])
@@ -283,5 +295,6 @@ def _url(scope: Scope, source: VendorSource) -> str:
 
 
 def _target(scope: Scope) -> str:
+    """Return the request's path and query."""
     query = scope["query_string"].decode("latin-1")
     return f"{scope['path']}{'?' if query else ''}{query}"

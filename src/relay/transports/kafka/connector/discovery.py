@@ -23,7 +23,10 @@ HEAD_START_SECONDS = 1.0
 async def discover(
     cluster: Cluster, ask: Callable[[Broker], Coroutine[Any, Any, Metadata]], seconds: float
 ) -> Metadata:
-    """Ask the known brokers in turn, for up to `seconds` in all. An error code from any of them is final."""
+    """Ask the known brokers in turn, for up to `seconds` in all. Raise `SendFailed` if none returns the metadata.
+
+    A `ClusterError` ends the search at once, because every broker would repeat it.
+    """
     untried = deque(cluster.brokers)
     head_start = min(HEAD_START_SECONDS, seconds / len(untried))
     asking: dict[asyncio.Task[Metadata], Broker] = {}
@@ -33,7 +36,7 @@ async def discover(
             while untried or asking:
                 if untried:
                     broker = untried.popleft()
-                    cluster.ask_last(broker)
+                    cluster.ask_last(broker)  # Move it to the end of the cluster's list, for the next search.
                     asking[asyncio.create_task(ask(broker))] = broker
                 done, _ = await asyncio.wait(
                     asking, timeout=head_start if untried else None, return_when=asyncio.FIRST_COMPLETED
@@ -56,6 +59,7 @@ async def discover(
 
 
 def _read(cluster: Cluster, broker: Broker, task: asyncio.Task[Metadata]) -> Metadata | SendResult:
+    """Return a finished task's metadata or failure. On success, update the cluster's list of brokers."""
     try:
         metadata = task.result()
     except ClusterError:
