@@ -18,7 +18,11 @@ _WORD = re.compile(r"(?:[A-Z]?[a-z]*|[A-Z]+)[0-9]*")
 _PLACEHOLDER = re.compile(r"[Cc]hange[Mm]e|[Rr]eplace|[Ee]xample|[Pp]assword|[Ss]ecret|CHANGEME|REPLACE|EXAMPLE")
 
 _MIN_PATTERNS = 20
-"""A pattern is the three steps between four adjacent characters. The shortest random secret has about 29 of them."""
+"""The fewest distinct patterns that a key must have. The shortest random secret has about 29.
+
+A step is the difference between the codes of two adjacent characters, and a pattern is three steps in a row. For
+example, "abcd" and "1234" both have the pattern (1, 1, 1).
+"""
 
 
 def is_strong_key(secret: str) -> bool:

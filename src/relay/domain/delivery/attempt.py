@@ -104,7 +104,7 @@ class AckTelemetry(NamedTuple):
 
 
 def for_full_disk(record: AttemptRecord) -> AttemptRecord:
-    """Omit the response's body and headers."""
+    """Omit the response's body and headers to save space. A note replaces the body, unless it was empty."""
     return record._replace(snippet=record.snippet and OMITTED_SNIPPET, response_headers=None)
 
 

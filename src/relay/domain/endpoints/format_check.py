@@ -25,6 +25,11 @@ from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Hmac
 from relay.domain.vendors.timestamps import FORMATS
 
 _MAX_TIMES = 3
+"""How many of the times in a request's headers are tried as the signed timestamp."""
+
+_EXAMPLE_TIME = 1_700_000_000
+"""The Unix time that the examples in `FORMATS` show."""
+
 # Unix milliseconds, Unix seconds, or an ISO 8601 time.
 _TIME = re.compile(r"\b(?:\d{13}|\d{10}|\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+))\b")
 _CONNECTION_HEADERS = ("host", "connection", "content-length", "transfer-encoding", "accept", "accept-encoding")
@@ -41,25 +46,30 @@ class Difference(NamedTuple):
 def compare_format(
     hmac: Mapping[str, Any], named: Sequence[str], captured: CapturedRequest, secret: str, url: str
 ) -> list[Difference]:
-    """Return the differences. `named` holds the lowercase names of the event's ID and type headers."""
+    """Return the differences between a captured request and the format `hmac`. An empty list means that they match.
+
+    `named` holds the lowercase names of the headers that carry the event's ID and type.
+    """
     scheme = parse_format(hmac)
     missing = [name for name in _format_headers(scheme, named) if name not in captured.headers]
     if missing:
         message = f"The request lacks {', '.join(missing)}. Its headers are {', '.join(captured.headers)}."
         return [Difference("header_missing", message)]
-    # Without Content-Length, a final line break can be the sender's or an editor's.
+    # Without Content-Length, an editor may have added the final line break. So try the body with and without it.
     trimmed = captured.body if "content-length" in captured.headers else captured.body.rstrip(b"\r\n")
     candidates = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
+    # With a shared prefix, as in `v1=NEW,OLD`, only the first signature follows the prefix.
     prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
     verifiers = [replace(scheme, prefix=prefix, tolerance_seconds=math.inf) for prefix in prefixes]
-    # The verifier accepts hex in either case.
+    # Check the encoding separately, because the verifier accepts both uppercase and lowercase hex.
     has_encoding = _signature_pattern(scheme).search(captured.headers[scheme.header][:MAX_SIGNATURE_HEADER_BYTES])
     if has_encoding and any(
-        verifier.verify(_request(copy, url), secret, 0) is None for verifier, copy in product(verifiers, candidates)
+        _verifies(verifier, candidate, secret, url) for verifier, candidate in product(verifiers, candidates)
     ):
         return list(_header_differences(hmac, captured, secret, url))
+    # The signature does not verify. Look for a variant of the format that would have produced it.
     for change, variant in _variants(scheme, named):
-        if any(_has_signature(variant, copy, secret, url) for copy in candidates):
+        if any(_has_signature(variant, candidate, secret, url) for candidate in candidates):
             if change:
                 message = f"The signature does not match. It would with these hmac fields: {json.dumps(change)}"
                 return [Difference("signature_mismatch", message, change)]
@@ -87,6 +97,12 @@ def _request(captured: CapturedRequest, url: str) -> VendorRequest:
     return VendorRequest("POST", url, headers, captured.body)
 
 
+def _verifies(scheme: Hmac, captured: CapturedRequest, secret: str, url: str) -> bool:
+    """Return whether the request's signature is valid. The scheme must accept a timestamp of any age."""
+    rejection = scheme.verify(_request(captured, url), secret, now=0)
+    return rejection is None
+
+
 def _header_differences(
     hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, url: str
 ) -> Iterator[Difference]:
@@ -95,13 +111,14 @@ def _header_differences(
     signature = _signature_pattern(scheme)
 
     def shape(value: str) -> str:
+        """Turn a value such as `t=1700000000,v1=5f2a...` into `t=0000000000,v1=<signature>`."""
         return _TIME.sub(lambda time: re.sub(r"\d", "0", time[0]), signature.sub("<signature>", value))
 
     # Two captured signatures mean that a secret rotation was in progress, so sign twice as well.
     secrets = [secret] * (2 if len(signature.findall(captured.headers[scheme.header])) > 1 else 1)
-    sent = dict(scheme.sign(_request(captured, url), secrets, 1_700_000_000))
-    if scheme.timestamp_header and (unit := hmac.get("timestamp_header_format")):
-        sent[scheme.timestamp_header] = FORMATS[unit]
+    sent = dict(scheme.sign(_request(captured, url), secrets, _EXAMPLE_TIME))
+    if scheme.timestamp_header and (time_format := hmac.get("timestamp_header_format")):
+        sent[scheme.timestamp_header] = FORMATS[time_format]
     for name, value in sent.items():
         theirs, ours = shape(captured.headers[name]), shape(value)
         if theirs != ours:
@@ -125,25 +142,28 @@ def _variants(scheme: Hmac, named: Sequence[str]) -> Iterator[tuple[dict[str, st
     orders = [("{body}",), ("{timestamp}", "{body}"), ("{body}", "{timestamp}"), ("v0", "{timestamp}", "{body}")]
     orders += [("{header:" + name + "}", "{timestamp}", "{body}") for name in named]
     texts = [joiner.join(order) for order in orders for joiner in (".", ",", ":", "\n", "")]
-    own_key = next(name for name, decode in KEY_ENCODINGS.items() if decode is scheme.key)
+    own_key_encoding = next(name for name, decode in KEY_ENCODINGS.items() if decode is scheme.key)
     # Each field's first choice is the scheme's own value.
     choices = {
         "signed_text": (scheme.signed_text, *texts),
         "algorithm": (scheme.algorithm, *HASHES),
         "encoding": (UPPERCASE_HEX if scheme.is_uppercase else scheme.encoding, *SENT_ENCODINGS),
-        "key_encoding": (own_key, *KEY_ENCODINGS),
+        "key_encoding": (own_key_encoding, *KEY_ENCODINGS),
     }
     for values in product(*map(dict.fromkeys, choices.values())):
-        text, algorithm, encoding, key = values
+        text, algorithm, encoding, key_encoding = values
         change = {name: value for name, value in zip(choices, values, strict=True) if value != choices[name][0]}
         variant = parse_format(
-            {"header": scheme.header, "algorithm": algorithm, "encoding": encoding, "key_encoding": key}
+            {"header": scheme.header, "algorithm": algorithm, "encoding": encoding, "key_encoding": key_encoding}
         )
         yield change, replace(variant, signed_text=text, tolerance_seconds=math.inf)
 
 
 def _has_signature(variant: Hmac, captured: CapturedRequest, secret: str, url: str) -> bool:
-    """Return whether the signature is anywhere in its header, for a time that is in any header."""
+    """Return whether the variant produces a signature that appears anywhere in the signature header.
+
+    The signed time may be in any header. To try each time, rewrite the signature header as `t=TIME,SIGNATURE`.
+    """
     value = captured.headers[variant.header][:MAX_SIGNATURE_HEADER_BYTES]
     signatures = _signature_pattern(variant).findall(value)
     if not signatures:
@@ -151,7 +171,6 @@ def _has_signature(variant: Hmac, captured: CapturedRequest, secret: str, url: s
     times = list(dict.fromkeys(_TIME.findall(" ".join((value, *captured.headers.values())))))
     for time in times[:_MAX_TIMES] or [""]:
         headers = captured.headers | {variant.header: ",".join((f"t={time}", *signatures))}
-        request = _request(captured._replace(headers=headers), url)
-        if replace(variant, timestamp_prefix="t=").verify(request, secret, 0) is None:
+        if _verifies(replace(variant, timestamp_prefix="t="), captured._replace(headers=headers), secret, url):
             return True
     return False

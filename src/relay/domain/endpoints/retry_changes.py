@@ -3,8 +3,11 @@
 `retry` has four "numbers": `max_attempts`, `base_seconds`, `max_seconds` and `window_seconds`. A request gets a warning
 if the retries end sooner than before, or if a number that it set is unused because another limit ends them first.
 
-The advice keeps the previous duration. It is checked by the same rule, so following it gets no warning. For a new
-endpoint, "before" is the same endpoint with its default `retry` and `max_age_seconds`.
+A warning can include advice: other settings, whose retries last at least about as long as before. The advice is checked
+by the same rule, so following it gets no warning. For a new endpoint, "before" is the same endpoint with its default
+`retry` and `max_age_seconds`.
+
+Events from vendor sources can have a separate, longer retry policy (see `vendor_retries`), so both are compared.
 """
 
 from __future__ import annotations
@@ -25,9 +28,11 @@ FIELDS = ("retry", "max_age_seconds")
 _DAY = 86_400
 _MAX_BASE_SECONDS, _MAX_DELAY_SECONDS, _MAX_WINDOW_SECONDS = _DAY, 7 * _DAY, 90 * _DAY
 _LIMITS = {"max_attempts", "window_seconds"}
-_ADVISED_ATTEMPTS = 100
 
-_ROUNDING = 0.05
+_ADVISED_ATTEMPTS = 100
+"""Advice raises the maximum delay until about this many attempts fill the window."""
+
+_TOLERATED_LOSS = 0.05
 """Changing only the delays shifts the last attempt a little. A loss below this share of the time is not reported."""
 
 
@@ -46,7 +51,10 @@ class Outlook(NamedTuple):
 
 
 class Advice(NamedTuple):
-    """The endpoint options to send instead, and the retries that they give."""
+    """The endpoint options to send instead, and the retries that they give.
+
+    `undoes_request` means that the options only restore the previous settings.
+    """
 
     options: dict[str, Any]
     outlook: Outlook
@@ -55,7 +63,13 @@ class Advice(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class RetryWarning:
-    """An unexpected result. `ended_by` is the limit that ends the retries before the request's `unused` number."""
+    """A surprising effect of a change.
+
+    Attributes:
+        is_shorter: Whether the retries end sooner than before.
+        unused: The name of a number that the request set but that has too little effect. See `_unused_number`.
+        ended_by: The name of the limit that ends the retries first.
+    """
 
     before: Outlook
     after: Outlook
@@ -94,7 +108,11 @@ def check_retries(
 
 @dataclass(frozen=True, slots=True)
 class _Comparison:
-    """The comparison for one endpoint, which may get vendors' events among others, or only those."""
+    """Compares the retry settings of one endpoint.
+
+    `default` is the installation's policy. `gets_vendors` means that the endpoint can receive vendors' events, and
+    `only_vendors` that it receives no others, as a handler does.
+    """
 
     default: RetryPolicy
     gets_vendors: bool
@@ -111,9 +129,10 @@ class _Comparison:
         return Outlook(_retries(usual, config.max_age_seconds), _retries(of_vendors, config.max_age_seconds))
 
     def compare(self, before: EndpointConfig, after: EndpointConfig) -> RetryWarning | None:
+        """Return the warning about a change, without advice, or None if the change needs no warning."""
         old, new = self.outlook(before), self.outlook(after)
         chosen = self._chosen_numbers(before, after)
-        kept_share = 1.0 if chosen & _LIMITS else 1 - _ROUNDING
+        kept_share = 1.0 if chosen & _LIMITS else 1 - _TOLERATED_LOSS
         is_shorter = new.usual.seconds < old.usual.seconds * kept_share
         is_shorter_for_vendors = new.of_vendors.seconds < old.of_vendors.seconds * kept_share
         ended_by = _ending_limit(self.policy(after), after.max_age_seconds)
@@ -142,8 +161,9 @@ class _Comparison:
         policy, chosen = self.policy(after), self._chosen_numbers(before, after)
         longest_seconds = max(retries.seconds for retries in (*warning.before, *warning.after))
         wanted_seconds = policy.window_seconds if "window_seconds" in chosen else longest_seconds
-        if warning.unused == "retry":
+        if warning.unused == "retry":  # Keep the requested `retry`, and raise the maximum age that cuts it off.
             yield self._with_retry(after, after.retry)
+        # Make the unused number count: spread the chosen attempts over the time, or fill the time with attempts.
         if warning.unused and wanted_seconds >= longest_seconds and not policy.schedule:
             if "max_attempts" in chosen:
                 seconds = wanted_seconds if warning.unused == "window_seconds" else longest_seconds
@@ -151,25 +171,26 @@ class _Comparison:
             yield from self._with_policy_if_valid(after, _fill_window(policy, wanted_seconds, longest_seconds))
         if chosen and not chosen & _LIMITS:  # Keep the new delays, and adjust the limits to them.
             yield from self._with_policy_if_valid(after, _fill_window(policy, longest_seconds, longest_seconds))
-        # A handler would merge an incomplete `retry` with the numbers that it has now.
+        # Restore the previous settings. That fails for a handler whose previous `retry` omitted some numbers, because a
+        # handler keeps its current values for those.
         if not (self.only_vendors and before.retry and not is_complete(before.retry)):
             yield replace(after, retry=before.retry, max_age_seconds=before.max_age_seconds)
-        yield from self._with_policy_if_valid(
-            after, _fill_window(replace(self.policy(before), schedule=()), longest_seconds, longest_seconds)
-        )
+        # As a last resort, state the previous policy as four numbers, without its fixed schedule.
+        previous_policy = replace(self.policy(before), schedule=())
+        yield from self._with_policy_if_valid(after, _fill_window(previous_policy, longest_seconds, longest_seconds))
 
     def _with_policy_if_valid(self, config: EndpointConfig, policy: RetryPolicy) -> Iterator[EndpointConfig]:
         if policy.base_seconds <= _MAX_BASE_SECONDS and policy.window_seconds <= _MAX_WINDOW_SECONDS:
             yield self._with_retry(config, dict(policy.numbers()))
 
     def _with_retry(self, config: EndpointConfig, retry: dict[str, object] | None) -> EndpointConfig:
-        """Set `retry`, and raise a maximum age that would end it early."""
+        """Set `retry`. Also increase `max_age_seconds` if it would end those retries early."""
         config = replace(config, retry=retry)
         policy = self.policy(config)
         seconds = _retries(policy).seconds
         if seconds <= (config.max_age_seconds or inf):
             return config
-        return replace(config, max_age_seconds=_round_up(seconds * (1 + policy.jitter), seconds))
+        return replace(config, max_age_seconds=_round_up(seconds * (1 + policy.jitter), max_step=seconds))
 
 
 def _retries(policy: RetryPolicy, max_age_seconds: float | None = None) -> Retries:
@@ -210,7 +231,8 @@ def _unused_number(old: RetryPolicy, new: RetryPolicy, chosen: set[str], ended_b
     else:
         other_limit, used = "max_attempts", planned.attempts
     if other_limit in chosen:
-        # One of two chosen limits always comes first. That is fine if the other still matters.
+        # The request set the limit that is not reached. If it set both limits, one has to come first. Then report the
+        # other only if less than half of it is used, or if it was raised although its old value was enough.
         asked, earlier = getattr(new, other_limit), getattr(old, other_limit)
         is_raised_in_vain = not old.schedule and used <= earlier < asked
         if ended_by not in chosen or used < asked / 2 or is_raised_in_vain:
@@ -233,7 +255,7 @@ def _spread_attempts(policy: RetryPolicy, seconds: float) -> RetryPolicy:
         if index < len(caps):
             policy = replace(policy, max_seconds=caps[index])
         else:  # Doubling from this base is too slow.
-            delay = _round_up(even_delay, even_delay)
+            delay = _round_up(even_delay, max_step=even_delay)
             policy = replace(policy, base_seconds=delay, max_seconds=delay)
     return _fit_window(policy)
 
@@ -243,7 +265,7 @@ def _fill_window(policy: RetryPolicy, window: float, at_least: float) -> RetryPo
     policy = replace(policy, max_attempts=MAX_OWN_ATTEMPTS, window_seconds=window)
     delay = window / _ADVISED_ATTEMPTS
     if policy.max_seconds < delay:
-        policy = replace(policy, max_seconds=_round_up(delay, delay))
+        policy = replace(policy, max_seconds=_round_up(delay, max_step=delay))
     planned = _retries(policy)
     if planned.seconds >= at_least:
         return replace(policy, max_attempts=planned.attempts)

@@ -33,7 +33,7 @@ FEW_CHILDREN = 256
 """A container within either of these limits opens as a dict or list."""
 
 MAX_VALUES = 2**19
-"""The most values and keys that are worth building. They take up to about 50 MiB."""
+"""The default limit of `has_too_many_values`. Fully decoded, this many values and keys take up to about 50 MiB."""
 
 _BATCH_BYTES = 4 * 1024
 _MAX_PATTERN_DEPTH = 32
@@ -95,7 +95,10 @@ class WideContainer:
         return ABSENT
 
     def _find_batch_end(self, start: int) -> int:
-        """Return the end of the children that fit in one batch, or of the first child if it is larger."""
+        """Return the offset of the comma or closing bracket that ends the batch at `start`.
+
+        The batch has as many children as fit in `batch_bytes`, and always at least one.
+        """
         limit, closing_bracket = start + self._batch_bytes, len(self._text) - 1
         end = start - 1  # The batch is empty so far.
         while end < closing_bracket:
@@ -104,7 +107,8 @@ class WideContainer:
                 end = skipped.end() - 1
             next_child_end = self._value_end(self._value_start(end + 1))
             if next_child_end >= limit:
-                return end if end > start else next_child_end
+                has_children = end > start
+                return end if has_children else next_child_end
             end = next_child_end
         return end
 
@@ -114,10 +118,10 @@ class WideContainer:
             opening, closing = text[:1], text[-1:]
             batch: Children = _decode_children(b"".join([opening, text[start:end], closing]))
             return batch
-        # One large child stays a view, because a copy at each level of nesting would add up.
+        # The batch is one large child. Avoid copying it, because a copy at each level of nesting would add up.
         value_start = self._value_start(start)
         view = text[value_start:end]
-        # Decoding strips the whitespace around the value, but reads all of it again.
+        # Decoding reads the whole value again, so do it only if there is whitespace around the value to strip.
         value = _decode_raw(view) if view[0] in _WHITESPACE or view[-1] in _WHITESPACE else Raw(view)
         return {msgspec.json.decode(text[start : value_start - 1]): value} if self.is_object else [value]
 
@@ -166,8 +170,12 @@ def batches(container: Container) -> Iterator[Children]:
 
 
 def has_too_many_values(text: bytes, limit: int = MAX_VALUES) -> bool:
-    """Return whether JSON text has over `limit` values and keys. An empty container counts twice."""
-    # Each one follows a comma, colon or opening bracket, so it takes at least two bytes.
+    """Return whether JSON text has over `limit` values and keys.
+
+    A nested value or key follows a comma, colon or opening bracket, so this counts those characters. An empty container
+    therefore counts twice.
+    """
+    # Two quick upper bounds: each value takes at least two bytes, and punctuation in strings only adds to the count.
     if len(text) <= 2 * limit or _count_punctuation(text) <= limit:
         return False
     counts = map(_count_punctuation, _outside_strings(text))

@@ -10,7 +10,7 @@ from enum import StrEnum
 OPERATIONAL_SOURCE = "relay:operations"
 
 RESERVED_PREFIX = "relay."
-"""Senders cannot post types with this prefix in customers, or in tenants that receive operational events."""
+"""Senders cannot post types with this prefix to a customer's tenant, or to one that receives operational events."""
 
 SVIX_PREFIX = "relay.svix."
 """The prefix of operational events in Svix's format. Only patterns with this prefix subscribe to them."""

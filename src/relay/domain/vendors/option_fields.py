@@ -1,4 +1,4 @@
-"""The options of a vendor source that have one value. Their flags and form fields derive from these lists.
+"""Declare a vendor source's single-valued options. Their flags and form fields derive from these lists.
 
 An endpoint's custom signature format, `hmac`, has nearly the same fields as a source's, so they are here too.
 """
@@ -35,7 +35,7 @@ class OptionField:
 
     @property
     def explicit_menu(self) -> list[tuple[str, str]]:
-        """A menu that tells an unset option from each choice, for defaults that depend on other options."""
+        """A menu with a separate "Default" entry. Use it if the default depends on other options."""
         return [("", "Default"), *zip(self.choices, self.choices, strict=True)]
 
     def parse(self, text: str) -> object:
@@ -132,7 +132,7 @@ SENDING_FIELDS = (
         choices=ROTATIONS,
     ),
 )
-"""The parts of a format that only its sender must know."""
+"""The parts of a signature format that are needed only to sign requests, not to verify them."""
 
 HASHES = tuple(algorithm for algorithm in ALGORITHMS if algorithm != ED25519)
 UPPERCASE_HEX = "hex_uppercase"
@@ -140,6 +140,7 @@ SENT_ENCODINGS = (*ENCODINGS, UPPERCASE_HEX)
 
 
 def _for_sender(field: OptionField) -> OptionField:
+    """Adapt one of `HMAC_FIELDS` for an endpoint, whose requests Relay signs instead of verifying."""
     if field.name == "algorithm":
         return replace(field, help="The hash function. Default: sha256.", choices=HASHES)
     if field.name == "encoding":

@@ -21,7 +21,8 @@ Step = Callable[[], Awaitable[object]]
 class SharedTransaction:
     """A transaction's connection, and the steps that are postponed so that locks are taken in the standard order.
 
-    `version_steps` run at the end of the transaction, followed by `last_steps`. `later_steps` run after its commit.
+    `version_steps` (see `bump_version`) run at the end of the transaction, followed by `last_steps` (see `run_last`).
+    `later_steps` run after the commit.
     """
 
     connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
@@ -50,7 +51,7 @@ def current_shared() -> SharedTransaction | None:
 
 
 async def bump_version(step: Step) -> None:
-    """Run a step that increments a version now, or just before the shared transaction's last steps if there is one.
+    """Run a step that increments a version. In a shared transaction, postpone it until just before the last steps.
 
     The counters in the `versions` row tell gateways that their cached configuration is outdated. Every tenant's
     configuration changes wait for the lock on that row, so it is taken as late as possible.

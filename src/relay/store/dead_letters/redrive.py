@@ -1,4 +1,6 @@
-"""Run a request to re-drive or discard, re-drive a single receipt or delivery, or change a waiting delivery.
+"""Run the requests that re-drive (resend), discard or cancel deliveries, or send a waiting delivery at once.
+
+The operations on one receipt or delivery are here. Those on many are in `BulkActions`.
 
 Each request's changes and its idempotency key are written in one transaction. A delivery that is being sent is never
 re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
@@ -36,8 +38,8 @@ from relay.store.jobs.steps import Entropy
 from relay.store.queue import waiting
 from relay.store.queue.probes import request_probes
 
-_TEST = "a test goes only to the endpoints that it was first sent to; send a new test"
-_NOTICE = "a notice goes only to the endpoint that it was addressed to"
+_TEST_HAS_FIXED_ENDPOINTS = "a test goes only to the endpoints that it was first sent to; send a new test"
+_NOTICE_HAS_FIXED_ENDPOINT = "a notice goes only to the endpoint that it was addressed to"
 _ERASED = "the event's payload has expired or was erased"
 
 
@@ -108,10 +110,10 @@ class RedriveTransaction:
             )
             # This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack.
             redriven = await self._redrive([row["id"] for row in deliveries], "unacked")
-            # A delivery that still waits for its first attempt is not re-driven, but it can probe.
+            # A delivery that still waits for its first attempt is not re-driven, but it can serve as the probe.
             probes = {row["endpoint_id"]: row["id"] for row in deliveries if not row["is_acked"]}
         elif found["is_source_test"]:
-            raise NotRedrivable(_TEST)
+            raise NotRedrivable(_TEST_HAS_FIXED_ENDPOINTS)
         else:
             redriven = await self._route(receipt, endpoints)
             probes = {delivery.endpoint_id: delivery.id for delivery in redriven}
@@ -184,16 +186,17 @@ class RedriveTransaction:
         delivery = await on(connection).fetch_value(
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
-        # An event that this endpoint never got must be from its source. That excludes other endpoints' tests.
-        is_foreign = delivery is None and source not in (None, event["source"])
-        if is_foreign or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
+        # If the endpoint has a `source`, a new delivery requires an event from that source. This also excludes the test
+        # events of other endpoints.
+        is_other_source = delivery is None and source not in (None, event["source"])
+        if is_other_source or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
             raise OtherSource
         if delivery is not None:
             await self._redrive([delivery], "any")
         elif event["is_source_test"]:
-            raise NotRedrivable(_TEST)
+            raise NotRedrivable(_TEST_HAS_FIXED_ENDPOINTS)
         elif is_notice(event["type"], event["source"]):
-            raise NotRedrivable(_NOTICE)
+            raise NotRedrivable(_NOTICE_HAS_FIXED_ENDPOINT)
         else:
             (delivery,) = await self._requeuer.add_deliveries([receipt], endpoint, is_bulk=False)
         await request_probes(connection, tenant, {endpoint: delivery})
@@ -277,7 +280,7 @@ class RedriveStore:
         including the key. Can raise `RequestKeyReused`, `RequestInProgress`, or `StoreBusy` after a lock conflict.
         """
         async with self._database.transaction() as connection:
-            await exclude_applies(connection, tenant, None)
+            await exclude_applies(connection, tenant, seen_version=None)  # Waits for a running `relay apply`.
             if key is not None:
                 stored = await idempotency.claim(connection, tenant, key, self._key_retention_seconds)
                 if stored is not None:

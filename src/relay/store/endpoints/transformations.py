@@ -1,4 +1,7 @@
-"""Store transformation scripts as numbered revisions that never change, so that a retry can run the same script."""
+"""Store transformation scripts as numbered revisions that never change, so that a retry can run the same script.
+
+A replaced revision is one that is no longer the endpoint's current script. Retries may still use it.
+"""
 
 from __future__ import annotations
 
@@ -38,6 +41,7 @@ async def read_transformations(
     connection: Connection, vault: Vault, endpoints: Sequence[asyncpg.Record]
 ) -> dict[UUID, Transformation]:
     """Return the current transformations by endpoint ID. Variables whose encryption key is lost are masked."""
+    # `transformation_enabled` is null if the endpoint has no script.
     wanted = {endpoint["id"]: endpoint for endpoint in endpoints if endpoint["transformation_enabled"] is not None}
     if not wanted:
         return {}
@@ -56,15 +60,19 @@ async def read_transformations(
 async def save_transformation(
     connection: Connection, vault: Vault, locked: asyncpg.Record, old: Transformation | None, new: Transformation | None
 ) -> Transformation | None:
-    """Set a locked endpoint's transformation, and return it with its revision. Can raise `LimitReached`."""
+    """Set an endpoint's transformation, and return it with its revision. Can raise `LimitReached`.
+
+    `locked` is the endpoint's row, which the caller has locked.
+    """
     if new == old:
         return old
     revision = locked["transformation_revision"]
     if new is not None and (old is None or new.script != old.script):
         revision += 1
         await _insert(connection, vault, locked["id"], revision, new.script)
-    await on(connection).execute("set_transformation", locked["id"], revision, new and new.enabled)
-    return new and replace(new, revision=revision)
+    enabled = None if new is None else new.enabled
+    await on(connection).execute("set_transformation", locked["id"], revision, enabled)
+    return None if new is None else replace(new, revision=revision)
 
 
 async def delete_exposed_revisions(
@@ -74,8 +82,10 @@ async def delete_exposed_revisions(
 
     A delivery whose retries must use a deleted revision becomes a dead letter. Its re-drive uses the current script.
     """
+    # The customer chose a new recipient, to which an old script could send its secrets.
     if by_customer and portal.has_moved(old, new):
         await delete_replaced_secrets(connection, endpoint_id)
+    # The new URL has a credential that is hidden from the customer, but that the customer's old scripts could read.
     if portal.adds_private_url(old, new):
         await on(connection).execute("delete_replaced_transformations_of_customer", endpoint_id)
 

@@ -4,8 +4,9 @@ The general scan reads receipts newest first, and tests each one. It fills a pag
 index does if they are rare. Nothing tells in advance which filter is rare, so the general scan and each filter's index
 take turns. Each of them finds every match in the range that it covers, and the next one continues from there.
 
-An index is read at several keys: tenants, pairs of a tenant and a type, or source names. A batch's `floor` is the
-receipt ID at which it ended, or None if no older receipts remain.
+One batch looks up several keys in an index. The keys are tenants in the state index, pairs of a tenant and a type in
+the type index, and source names in the source index. A batch's `floor` is the receipt ID at which it ended, or None if
+no older receipts remain.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ from relay.store.db.paging import WindowScan
 from relay.store.history.all_tenants import MAX_MERGED
 
 MAX_KEYS = 50_000
-"""Maximum number of tenants whose indexes are probed, and of all tenants' types that are compared with a pattern."""
+"""The most tenants to look up in an index, and the most event types, over all tenants, to compare with a pattern."""
 
 
 class _Index(Enum):
@@ -47,8 +48,12 @@ _STATEMENTS = {
 class IndexedScan:
     """Scans batches of receipts for `scan_page`, from newer ones down to the receipt `first`.
 
-    Its calls must share a snapshot. `matching` takes an index's candidates and a limit, and applies the filters that
-    `general` applies.
+    All of its calls must use the same database snapshot.
+
+    Attributes:
+        general: The general scan.
+        matching: Takes the receipt IDs that an index found, and a limit. Returns those that pass all the filters.
+        max_merged: The most index entries to read in one batch. The keys share them equally.
     """
 
     connection: Connection
@@ -62,9 +67,11 @@ class IndexedScan:
 
     def __post_init__(self) -> None:
         self._turns = deque(_turns(self.scope, self.filters))
+        # Each index's remaining keys, found on its first turn. None means too many, so the general scan takes its turn.
         self._keys: dict[_Index, Sequence[object] | None] = {}
 
     async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+        """Scan one batch of size `window`, below the ID `before`. Return its floor and at most `limit` matches."""
         if before <= self.first:
             return None, ()
         index = self._turns[0]
@@ -79,7 +86,7 @@ class IndexedScan:
             share = self._share(keys, window)
             (row,) = await on(self.connection).fetch(_STATEMENTS[index], keys=keys, share=share, **arguments)
             keys = self._keys[index] = row["keys"]  # The keys that may still have entries.
-            # If most keys had no entries, the others get further with a second try.
+            # Dropping the keys without entries leaves a larger share for the others. If it has doubled, read again.
             if row["floor"] is None or self._share(keys, window) < 2 * share:
                 return row["floor"], await self.matching(row["found"], limit)
 
@@ -107,6 +114,7 @@ class IndexedScan:
         if isinstance(self.scope, str):
             tenants = [self.scope]
         else:
+            # Fetch one more than the limit, to learn whether there are too many.
             tenants = await fetch("tenants_in_scope", self.scope.organization, self.max_keys + 1)
         match = type_match(self.filters.type)
         keys: Sequence[object] | None
@@ -128,7 +136,7 @@ def _turns(scope: str | AllTenants, filters: ReceiptFilter) -> list[_Index | Non
         return turns
     match = type_match(filters.type)
     if filters.open:
-        # Few receipts are open, and only a single tenant's general scan skips the others.
+        # Few receipts are open. The general scan skips closed ones only within one tenant, so only then is it first.
         turns = [None, _Index.STATE] if isinstance(scope, str) else [_Index.STATE, None]
     if filters.source is not None:
         turns.append(_Index.SOURCE)

@@ -1,4 +1,6 @@
-"""Apply routing rules to an event. A large payload can take seconds, so one thread examines those in turn.
+"""Apply routing rules to an event.
+
+Filtering a large payload can take seconds, so a background thread filters such payloads, one at a time.
 
 `TooComplex` means that a large payload has too many JSON values to parse in the available memory.
 """
@@ -42,7 +44,9 @@ async def accepts(rule: Rule, event: FilterInput) -> bool:
 
 
 def _apply_to_large(rules: Sequence[Rule], event: FilterInput) -> list[bool] | None:
-    # The parsed payload is freed with this copy. An exception's traceback would keep it.
+    """Return whether each rule accepts the event, or None if the event is too complex."""
+    # Filter a copy, so that the parsed payload is freed on return. An exception's traceback would keep it in memory,
+    # which is why `TooComplex` becomes None.
     copy = replace(event, max_values=max_json_values())
     try:
         return [rule.accepts(copy) for rule in rules]

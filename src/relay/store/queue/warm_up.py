@@ -1,7 +1,8 @@
 """Do a connection's one-time work at startup, so that the first event does not wait for it.
 
-asyncpg looks up each type on its first use, and PostgreSQL plans the claim with cold caches. Each takes about as long
-as ten appends. A warm-up only saves time, so a failure, such as a locked table, does not stop the service.
+asyncpg looks up each type on its first use, and PostgreSQL plans the first claim query with cold caches. Each of these
+takes about as long as ten writes to the journal. A warm-up only saves time, so a failure, such as a locked table, does
+not stop the service.
 """
 
 from __future__ import annotations
@@ -40,7 +41,10 @@ def _log_failure() -> Iterator[None]:
 
 
 async def _prepare(database: Database, *names: str) -> None:
-    """Prepare statements on the connection that the pool lends next. They are unnamed, so a pooler keeps none."""
+    """Prepare statements on the connection that the pool lends next.
+
+    They are unnamed, so that a connection pooler such as PgBouncer does not keep them.
+    """
     # Preparing takes table locks. Without a commit, the idle connection would keep them.
     async with database.transaction() as connection:
         for name in names:

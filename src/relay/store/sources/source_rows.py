@@ -25,10 +25,11 @@ from relay.store.encryption.vault import DecryptionFailed, Vault
 class VendorRow:
     """The fields that only a vendor source has.
 
-    `secret` is None if it is unset or cannot be decrypted. Without a `url_token`, the secret is the URL's token.
-
     Attributes:
         overrides: The options that this source sets, in place of its provider's defaults.
+        url_token: The token in the source's ingest URL. If it is None, the secret serves as that token.
+        secret: None if it is unset or cannot be decrypted.
+        verify_token: The token that Meta's subscription handshake must present.
         not_kept: The record of rejected requests that were not stored for a retry.
         by_customer: Whether a customer's own key has configured the source.
         created_since_0_5: If false, the source keeps the event types and size limit of earlier releases.
@@ -67,6 +68,7 @@ class VendorRow:
         return next((name for name in SCHEME_OPTIONS if self.overrides.get(name)), None)
 
     def size_limit(self, installation: PayloadLimit) -> int:
+        """Return the largest body in bytes that the source accepts, given the installation's limit."""
         own = self.overrides.get("max_payload_bytes")
         return installation.for_source(
             own,
@@ -77,7 +79,10 @@ class VendorRow:
 
 @dataclass(frozen=True, slots=True)
 class SourceRow:
-    """A source. It has either `auth` or `vendor`. `secret_version` changes with its secret, and reveals nothing."""
+    """A source. A vendor source has `vendor`, and any other has `auth`: the ways in which its sender authenticates.
+
+    `secret_version` is a hash that changes whenever the secret does, but does not reveal the secret.
+    """
 
     id: UUID
     tenant: str
@@ -119,6 +124,7 @@ def read_vendor_secrets(rows: Iterable[asyncpg.Record], vault: Vault) -> dict[st
 
 
 def read_period(stored: asyncpg.Range[datetime] | None) -> UnmarkedPeriod | None:
+    """Convert a stored time range to the period in which only a vendor could use the source's name."""
     return None if stored is None else UnmarkedPeriod(stored.lower, stored.upper)
 
 
@@ -132,18 +138,18 @@ def readable_secret(vault: Vault, ciphertext: bytes | None) -> Secret | None:
 
 def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
     return VendorRow(
-        row["provider"],
-        {**msgspec.json.decode(row["options"]), "keep_rejected": row["keep_rejected"]},
-        row["url_token"],
-        readable_secret(vault, row["ciphertext"]),
-        row["verify_token"],
-        row["last_event"] and msgspec.json.decode(row["last_event"], type=LastEvent),
-        row["last_rejection"] and msgspec.json.decode(row["last_rejection"], type=LastRejection),
-        row["last_duplicate"] and msgspec.json.decode(row["last_duplicate"], type=LastDuplicate),
-        row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
-        row["by_customer"],
-        row["created_since_0_5"],
-        row["is_restricted"],
-        row["scheme_by_customer"],
-        row["expect_every_seconds"],
+        provider=row["provider"],
+        overrides={**msgspec.json.decode(row["options"]), "keep_rejected": row["keep_rejected"]},
+        url_token=row["url_token"],
+        secret=readable_secret(vault, row["ciphertext"]),
+        verify_token=row["verify_token"],
+        last_event=row["last_event"] and msgspec.json.decode(row["last_event"], type=LastEvent),
+        last_rejection=row["last_rejection"] and msgspec.json.decode(row["last_rejection"], type=LastRejection),
+        last_duplicate=row["last_duplicate"] and msgspec.json.decode(row["last_duplicate"], type=LastDuplicate),
+        not_kept=row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
+        by_customer=row["by_customer"],
+        created_since_0_5=row["created_since_0_5"],
+        is_restricted=row["is_restricted"],
+        scheme_by_customer=row["scheme_by_customer"],
+        expect_every_seconds=row["expect_every_seconds"],
     )

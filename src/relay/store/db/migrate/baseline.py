@@ -1,7 +1,7 @@
 """Create a new database from each feature's `schema.sql`, instead of running every migration.
 
-Functions take the tables' row types, and indexes, views and triggers call functions. So all `create type` and
-`create table` statements run first, then the functions are installed, and then the files' other statements run.
+SQL functions depend on the tables' row types. Indexes, views and triggers depend on the functions. So all `create type`
+and `create table` statements run first, then the functions are installed, and then the files' other statements run.
 A test checks that the result equals that of the migrations.
 """
 
@@ -16,7 +16,7 @@ from relay.store.db.migrate.functions import install_functions
 from relay.store.db.statements import SCHEMA_FILE, STORE_DIRECTORY
 
 _FIRST_FEATURES = ("encryption", "auth", "endpoints", "queue")
-"""Other features use the tables and types of these, and each uses those before it."""
+"""The features whose tables and types the others use. Each of them also depends on the earlier ones."""
 
 _LAST_FEATURE = "db"
 """Its triggers must not fire for the other features' first rows."""
