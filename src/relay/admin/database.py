@@ -17,7 +17,7 @@ from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 
-_REPLICA = re.compile(r"r[1-9]")
+_REPLICA = re.compile(r"r[1-9]")  # Each embedded server has a directory in `pg`: r1, r2 and so on.
 
 
 @asynccontextmanager
@@ -61,7 +61,7 @@ def require_database(settings: Settings) -> None:
 
 
 def warn_of_new_database(settings: Settings, log: LogMessage) -> None:
-    """Warn before creating an embedded database for a shell that has the key of an existing Relay."""
+    """Warn before creating an embedded database if the environment has an API key, which suggests an existing Relay."""
     if has_api_key() and not _has_database(settings):
         log(
             f"Warning: this creates a new database in {settings.data_dir.expanduser().absolute()}. If Relay at "

@@ -25,7 +25,7 @@ from relay.process.worker_pool import OnWarning, OnWorkerExit, WorkerPool, Worke
 from relay.settings import BindAddress, Settings, check_database
 from relay.web.server.tls import tls_from_settings
 
-# The parent keeps its own copy of most of what it imports, and it rarely needs these modules.
+# Import these modules lazily to save memory. The parent rarely needs them, and shares few imports with its workers.
 if TYPE_CHECKING:
     from relay.app.wiring import embedded, metrics
 else:

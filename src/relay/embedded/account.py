@@ -38,7 +38,8 @@ OnOutput = Callable[[bytes], None]
 class RunMode(Enum):
     """How to run a program under the server's account.
 
-    The `DAC_*` modes add the Linux capability of the same name, which bypasses file permission checks.
+    The `DAC_*` modes add the Linux capability of the same name, which bypasses file permission checks. Each value names
+    the added capability, as error messages show it.
     """
 
     SAME_USER = "none, since this is the account already"

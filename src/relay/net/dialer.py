@@ -153,7 +153,8 @@ class Dialer:
         return connected
 
     async def _context(self, tls: TlsOptions) -> ssl.SSLContext:
-        # Parsing the CA bundle takes tens of milliseconds.
+        # Parsing the CA bundle takes tens of milliseconds. So build a custom context in a thread, and the default
+        # context only once.
         if tls != TlsOptions():
             return await asyncio.to_thread(_build_context, tls, self._limits)
         if self._default_context is None:
@@ -166,7 +167,7 @@ async def _open(address: str, port: int) -> socket.socket:
     try:
         opened.setblocking(False)
         opened.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        # Otherwise, the kernel keeps sending after a close, and a timed-out message can arrive after later ones.
+        # Discard unsent data on close. Otherwise, a timed-out message could still be sent, and arrive after later ones.
         opened.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         await asyncio.get_running_loop().sock_connect(opened, (address, port))
     except BaseException:

@@ -17,7 +17,10 @@ from relay.embedded.postgres.postmaster import Postmaster
 from relay.store.disk.volume import WORKING_BYTES, Volume
 
 _FULL_BYTES = 16 * MIB
-"""The largest WAL segment. PostgreSQL deletes one that it could not finish, which leaves this much free."""
+"""A volume with less free space than this counts as full.
+
+This is the largest WAL segment's size. PostgreSQL deletes a segment that it could not finish, which frees its space.
+"""
 
 _CACHES = ("global/pg_internal.init", "base/*/pg_internal.init")
 """PostgreSQL deletes these at each start, but only after it has written its lock file."""
@@ -39,7 +42,7 @@ def make_space_to_start(layout: ServerPaths, volume: Volume, report: Callable[[s
 
 @contextmanager
 def explain_full_disk(layout: ServerPaths) -> Iterator[None]:
-    """If a start fails on a full volume, add the missing space to its error."""
+    """If a start fails on a full volume, say in its error how much space to free."""
     try:
         yield
     except EmbeddedError as error:

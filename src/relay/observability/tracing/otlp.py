@@ -159,12 +159,22 @@ def _request_spans(trace: RequestTrace, started: int, ended: int) -> Iterator[_S
         name = f"publish {published.event_type}"
         attributes |= _event_attributes(published.event_type, published.event_id, published.forwarded)
         attributes["relay.receipt.id"] = ids.write(ids.RECEIPT, published.receipt_id)
-    times = started + _ns(published.after_seconds), started + _ns(published.until_seconds)
-    yield _SpanSpec(name, SpanKind.PRODUCER, trace.producer, trace.server, *times, attributes, is_parent_remote=False)
+    yield _SpanSpec(
+        name,
+        SpanKind.PRODUCER,
+        context=trace.producer,
+        parent=trace.server,
+        started=started + _ns(published.after_seconds),
+        ended=started + _ns(published.until_seconds),
+        attributes=attributes,
+        is_parent_remote=False,
+    )
 
 
 def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]:
+    """Yield the span of the whole attempt, and its child span for the request if one was sent."""
     published = _event_traceparent(attempt.forwarded)
+    # The same entropy gives the same span ID that the endpoint received in `traceparent`.
     request = child_context(published, attempt.trace_entropy or os.urandom(TRACE_ENTROPY_BYTES), roots_sampled=True)
     if not request.is_sampled:
         return
@@ -176,11 +186,11 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
     yield _SpanSpec(
         f"deliver {attempt.event_type}",
         SpanKind.CONSUMER,
-        delivery,
-        published,
-        claimed - _ns(attempt.claim_seconds),
-        ended,
-        _delivery_attributes(attempt),
+        context=delivery,
+        parent=published,
+        started=claimed - _ns(attempt.claim_seconds),
+        ended=ended,
+        attributes=_delivery_attributes(attempt),
         failed=attempt.outcome_class is not OutcomeClass.SUCCESS,
         links=() if published is None else (published,),
         events=(("claimed", claimed), ("sent", sent), ("answered", finished)),
@@ -188,15 +198,15 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
     if attempt.trace_entropy:  # It is empty if no request was sent.
         status = attempt.status_code
         is_http = attempt.display_url.startswith(("https:", "http:"))
-        has_failed = attempt.outcome_class is not OutcomeClass.SUCCESS if status is None else status >= 400
+        has_failed = (attempt.outcome_class is not OutcomeClass.SUCCESS) if status is None else (status >= 400)
         yield _SpanSpec(
             "POST" if is_http else "send",
             SpanKind.CLIENT if is_http else SpanKind.PRODUCER,
-            request,
-            delivery,
-            sent,
-            finished,
-            _request_attributes(attempt) if is_http else _message_attributes(attempt),
+            context=request,
+            parent=delivery,
+            started=sent,
+            ended=finished,
+            attributes=_request_attributes(attempt) if is_http else _message_attributes(attempt),
             failed=has_failed,
             is_parent_remote=False,
         )

@@ -36,7 +36,7 @@ class AwsDriver(TransportDriver):
         self.url_format = url_format(name)
 
     def recognizes(self, url: str, credentials: Collection[str]) -> bool:
-        # Without `aws`, a queue's HTTPS URL is an ordinary HTTP endpoint.
+        # Without `aws` credentials, a queue's HTTPS URL is an ordinary HTTP endpoint.
         return self.has_scheme(normalize(url) if AWS.name in credentials or url.startswith("arn:") else url)
 
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:

@@ -53,7 +53,11 @@ def truncate(text: str, limit: int, unit: LengthUnit, *, is_whole: bool = True) 
 
 @dataclass(frozen=True, slots=True)
 class PayloadText:
-    """A payload rendered as text. `is_note` means that the text describes an empty or binary payload."""
+    """A payload rendered as text.
+
+    `is_whole` is false if only the payload's start was rendered. `is_note` means that the text only describes an empty
+    or binary payload.
+    """
 
     text: str
     is_whole: bool = True
@@ -74,7 +78,7 @@ def render_payload(payload: bytes, content_type: str) -> PayloadText:
             return PayloadText(
                 f"({len(payload)} bytes, not UTF-8, {show_controls(media_type) or 'of no type'})", is_note=True
             )
-        text = head[: error.start].decode("utf-8-sig")
+        text = head[: error.start].decode("utf-8-sig")  # The byte limit cut the last character in two.
     is_whole = len(head) == len(payload)
     if media_type.endswith(("/json", "+json")) and _is_json(payload.removeprefix(BOM_UTF8)):
         return PayloadText("".join(_indented_tokens(text)), is_whole, is_json=True)
@@ -96,18 +100,18 @@ def _is_json(payload: bytes) -> bool:
 def _indented_tokens(text: str) -> Iterator[str]:
     """Yield the tokens of JSON text unchanged, with indentation between them. The text may be truncated."""
     depth = 0
-    before = ""
-    for part in _JSON_TOKEN.findall(text):
-        if part in "}]":
+    previous = ""
+    for current in _JSON_TOKEN.findall(text):
+        if current in "}]":
             depth -= 1
-            if before not in "{[":
+            if previous not in "{[":
                 yield _newline(depth)
-        elif before in ("{", "[", ","):
+        elif previous in ("{", "[", ","):
             yield _newline(depth)
-        yield ": " if part == ":" else part
-        if part in "{[":
+        yield ": " if current == ":" else current
+        if current in "{[":
             depth += 1
-        before = part
+        previous = current
 
 
 def _newline(depth: int) -> str:
@@ -146,6 +150,7 @@ def _continues_cluster(text: str, index: int) -> bool:
         return True
     if not (_is_regional_indicator(before) and _is_regional_indicator(after)):
         return False
+    # A flag emoji is a pair of regional indicators. Count the earlier ones to learn whether this one ends a pair.
     start = index
     while start > 0 and _is_regional_indicator(text[start - 1]):
         start -= 1

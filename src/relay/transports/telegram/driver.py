@@ -31,8 +31,8 @@ _USE_CHAT_URL = "use telegram:// followed by the chat ID or a channel's @name"
 _MAX_ENTITIES = 100
 """The limit on a message's entities, which are its formatted ranges of text. Telegram ignores any further ones."""
 
-_DETECTED = re.compile(r"@|://|\w\.[^\W\d]{2}|(?<!\w)[/#$]\w")
-"""A sign that Telegram could make a word a mention, a link, a bot command or a tag."""
+_AUTO_LINKED = re.compile(r"@|://|\w\.[^\W\d]{2}|(?<!\w)[/#$]\w")
+"""Matches words that Telegram could turn into a mention, link, bot command or tag: @ann, example.com, /start, #7."""
 
 _OK = re.compile(rb'\s*\{\s*"ok"\s*:\s*true\b')
 _ERROR_STATUSES = range(300, 600)
@@ -77,7 +77,11 @@ _GONE_BY_DESCRIPTION = (
 
 
 def _interpret(result: SendResult) -> SendResult:
-    """Interpret the Bot API's responses. Success is a 200 whose body starts with `"ok": true`."""
+    """Add the Bot API's error message, retry delay and Relay's advice to a failed result.
+
+    Success is a 200 whose body starts with `"ok": true`. An error that would affect every message gets the status
+    `GONE`.
+    """
     status = result.status_code
     if status == 200 and _OK.match(result.snippet):
         return result
@@ -165,7 +169,8 @@ class TelegramDriver(ChatDriver):
         return message
 
     def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
-        # Telegram detects the link. A `text_link` entity could make it reject the message for an internal hostname.
+        # Leave the notice's link as plain text, which Telegram detects. With a `text_link` entity, Telegram could
+        # reject the message if the hostname is internal.
         notice = notice.shortened_until(_fits)
         entities = _code_entities(notice)
         return {"text": notice.plain_text, "entities": entities, "link_preview_options": {"is_disabled": True}}
@@ -183,14 +188,16 @@ def _fits(notice: ChatNotice) -> bool:
 
 
 def _code_entities(notice: ChatNotice) -> list[dict[str, object]]:
-    """Mark the commands as code, and also each word in which Telegram would detect something."""
+    """Return the entities that format a notice's commands as code, and also the words that Telegram would link."""
     entities: list[dict[str, object]] = []
     offset = 0
     for part in notice.parts:
-        for piece in [part.text] if part.is_code else re.split(r"(\s+)", part.text):
+        # Split prose into words, and keep the whitespace so that the offsets stay right.
+        pieces = [part.text] if part.is_code else re.split(r"(\s+)", part.text)
+        for piece in pieces:
             length = text_length(piece, LengthUnit.UTF16)
-            if part.is_code or _DETECTED.search(piece):
+            if part.is_code or _AUTO_LINKED.search(piece):
                 entities.append({"type": "pre" if part.is_code else "code", "offset": offset, "length": length})
             offset += length
-        offset += len("\n\n")
+        offset += len("\n\n")  # The blank line between parts
     return entities

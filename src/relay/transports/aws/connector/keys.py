@@ -1,4 +1,8 @@
-"""Get the access key that an endpoint signs with: its own, Relay's, or a role's. None is a fallback for another."""
+"""Get the AWS access key that signs an endpoint's requests.
+
+The endpoint has a stored key, uses Relay's own AWS identity, or names an IAM role that Relay assumes. If that source of
+keys fails, Relay never falls back to another one.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +55,8 @@ class CachedKey:
         self._fetch = fetch
         self._seconds = seconds
         self._key: AccessKey | None = None
-        self._renew_at = self._retry_at = -inf
+        self._renew_at = -inf  # When the key's renewal is due. `-inf` means that there is no usable key.
+        self._retry_at = -inf  # The earliest time for another try to renew a key that is still usable.
         self._renewal = SharedStep(self._renew)
 
     async def get(self, attempt: Attempt, /) -> AccessKey:
@@ -59,7 +64,8 @@ class CachedKey:
         if now >= self._renew_at + SPARE_SECONDS:  # There is no usable key.
             await self._renewal.run(attempt)
         elif now >= max(self._renew_at, self._retry_at):
-            # Only this attempt waits, and it keeps half of its time for its message.
+            # The old key is still usable, so only this attempt waits for the renewal. It keeps half of its time for
+            # sending its message.
             deadline = now + attempt.remaining_seconds / 2
             self._retry_at = deadline + RENEWAL_PAUSE_SECONDS
             try:
@@ -77,7 +83,8 @@ class CachedKey:
             self._renew_at = -inf
 
     async def _renew(self, attempt: Attempt) -> None:
-        if (now := attempt.clock()) >= self._renew_at:
+        now = attempt.clock()
+        if now >= self._renew_at:  # Another attempt may have renewed the key meanwhile.
             self._key = await self._fetch(attempt)
             self._renew_at = now + self._seconds
 
@@ -88,7 +95,7 @@ class Role:
     def __init__(self, route: Route, arn: str) -> None:
         self._arn = arn
         self._route = route
-        self._sts = Client(route.sts_server, _own_keys(route))
+        self._sts = Client(route.sts_server, _relay_key_source(route))
 
     async def assume(self, attempt: Attempt) -> AccessKey:
         if not self._route.external_id:
@@ -112,7 +119,8 @@ class Role:
     async def _call(self, external_id: str | None, attempt: Attempt) -> Response:
         call = calls.assume_role(self._arn, tenant=self._route.tenant, external_id=external_id)
         response = await self._sts.call(call, attempt)
-        # These errors would dead-letter the backlog of every role, although no tenant chose the address of STS.
+        # Report a blocked STS address as an outage. No tenant chose that address, and the original error would
+        # dead-letter the backlog of every endpoint that uses a role.
         if response.result.error_class in (ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS):
             raise SendFailed(results.unavailable("Relay's egress policy blocks AWS STS; the operator must allow it"))
         return response
@@ -125,15 +133,15 @@ def key_source(route: Route) -> KeySource:
     if credentials.role_arn is not None:
         return CachedKey(Role(route, credentials.role_arn).assume, ROLE_KEY_SECONDS)
     if credentials.use_relay_identity:
-        return _own_keys(route)
+        return _relay_key_source(route)
     raise ValueError("the AWS credentials name no identity")
 
 
-def _own_keys(route: Route) -> KeySource:
-    return CachedKey(partial(_load_own_key, route), OWN_KEY_SECONDS)
+def _relay_key_source(route: Route) -> KeySource:
+    return CachedKey(partial(_load_relay_key, route), OWN_KEY_SECONDS)
 
 
-async def _load_own_key(route: Route, attempt: Attempt) -> AccessKey:
+async def _load_relay_key(route: Route, attempt: Attempt) -> AccessKey:
     if route.platforms.aws_principal is None:
         raise SendFailed(results.misconfigured("Relay has no AWS identity; the operator must set RELAY_AWS_PRINCIPAL"))
     return await identity.load_key(timeout=attempt.remaining_seconds)

@@ -49,7 +49,7 @@ _KNOWN = {
 
 
 class ClusterError(SendFailed):
-    """A failure that every broker would repeat, so Relay asks no other."""
+    """A failure that every broker would repeat, so Relay does not try another broker."""
 
 
 class BrokerError(ClusterError):
@@ -68,7 +68,7 @@ def check_code(code: int, message: str | None = None) -> None:
 
 
 class PartitionFailed(SendFailed):
-    """A failure that may spare the other partitions. `code` is None if the record never reached the leader."""
+    """A failure that may affect only one partition. `code` is None if the record never reached the leader."""
 
     def __init__(self, result: SendResult, code: int | None = None) -> None:
         super().__init__(result)
