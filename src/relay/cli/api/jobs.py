@@ -30,12 +30,13 @@ def watch_job(
 ) -> Job:
     """Show a progress bar until the job at `path` ends. Return its last state.
 
-    A job that does not change for `stalled_seconds` is returned while it is still running. With `notes_errors`,
-    each new error of a step is printed on stderr.
+    If the job does not change for `stalled_seconds`, stop watching and return it, although it is still running. With
+    `notes_errors`, print each new error of a step on stderr.
     """
     done, total = _steps(job)
     changed_at = time.monotonic()
     reported_error = ""
+    # With this threshold, a job that has no steps left shows no bar.
     with ProgressBar(streams, label, total, threshold=done) as bar:
         while job["status"] == "running" and time.monotonic() - changed_at <= stalled_seconds:
             done, _ = _steps(job)

@@ -1,4 +1,8 @@
-"""Turn the flags of `relay endpoints update` into a request for one endpoint, keeping the parts that they omit."""
+"""Turn the flags of `relay endpoints update` into a PATCH request for one endpoint.
+
+A flag may set only part of an object, such as one header or one `tls` field. The request then repeats the object's
+other current values, so that they are kept.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,11 @@ _DELIVERY_OPTIONS = {"retry", "success_statuses", *(option.name for option in OP
 
 @dataclass(frozen=True, slots=True)
 class EndpointEdit:
-    """A requested change. `reset` names the `fields` that replace their current values instead of merging."""
+    """A requested change.
+
+    `reset` names the `fields` that replace their current values instead of merging with them. `is_bulk` means that the
+    change is for many endpoints (`--all`).
+    """
 
     fields: dict[str, Any]
     removed_headers: tuple[str, ...]
@@ -53,6 +61,7 @@ class EndpointEdit:
             old = endpoint.get(group) or {}
             body[group] = old | body[group]
             if group == "oauth2" and "params" in self.fields[group]:
+                # Merge the token request's parameters too. An empty value removes a parameter.
                 params = old.get("params", {}) | self.fields[group]["params"]
                 body[group]["params"] = {name: value for name, value in params.items() if value}
         return body
@@ -63,6 +72,7 @@ def read_edit(given: Mapping[str, Any], streams: Streams, *, is_bulk: bool) -> E
     fields, reset = read_body(given, streams), []
     for choice, (field, default) in RESETTABLE.items():
         if choice in given["reset"]:
+            # For `hmac` and credentials, a reset with new values replaces the whole object.
             if field in fields and field not in ("hmac", *CREDENTIALS):
                 raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
             fields.setdefault(field, default)
@@ -75,6 +85,7 @@ def read_edit(given: Mapping[str, Any], streams: Streams, *, is_bulk: bool) -> E
 
 
 def _check_bulk(fields: Mapping[str, Any], given: Mapping[str, Any]) -> None:
+    """Reject the flags that make sense for only one endpoint, and numbers that are out of range."""
     headers = dict.fromkeys(given["removed"], "") | fields.get("headers", {})
     unsuitable = [FIELD_FLAGS.get(name, f"--{name}-*") for name in _OF_ONE_ENDPOINT if name in fields]
     if given["header_files"]:

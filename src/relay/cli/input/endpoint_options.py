@@ -36,6 +36,7 @@ RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
     "max_seconds": SECONDS,
     "window_seconds": SECONDS,
 }
+"""The settings that `--retry` accepts, each with the parser for its value."""
 
 
 def _flag_for(credential: str, field: CredentialField) -> str:
@@ -350,11 +351,11 @@ def _oauth2(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
 def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:
     rule: dict[str, Any] = {} if preset is None else {"preset": preset}
     for name, text in parse_pairs(numbers, "=", "NUMBER=VALUE").items():
-        number = RETRY_NUMBERS.get(name)
-        if number is None:
+        parse = RETRY_NUMBERS.get(name)
+        if parse is None:
             raise click.BadParameter(f"{name!r} is not one of {', '.join(RETRY_NUMBERS)}.", param_hint="--retry")
         try:
-            rule[name] = number(text)
+            rule[name] = parse(text)
         except click.BadParameter as error:
             raise click.BadParameter(f"{name}: {error.message}", param_hint="--retry") from None
     return rule

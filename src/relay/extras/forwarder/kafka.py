@@ -42,7 +42,7 @@ from relay.transports.login import Login
 
 FETCH_BYTES = 8 * 1024 * 1024
 FETCH_RECORDS = 100
-KEY_SECONDS = 10.0
+KEY_SECONDS = 10.0  # The timeout for loading an AWS access key.
 POLL_MS = 2_000
 REQUEST_MS = 20_000
 REFRESH_PAUSE_SECONDS = 0.25
@@ -51,7 +51,7 @@ _LOGIN_ERRORS = (errors.SaslAuthenticationFailed, errors.UnsupportedSaslMechanis
 
 
 class _LastError(logging.Handler):
-    """The latest error in aiokafka's log, which alone says why a connection failed."""
+    """Remembers the latest error in aiokafka's log. Only the log says why a connection failed."""
 
     text = ""
     cause: Exception | None = None
@@ -80,7 +80,8 @@ class MskTokens(AbstractTokenProvider):  # type: ignore[misc]  # aiokafka has no
     async def token(self) -> str:
         try:
             key = self._key or await identity.load_key(timeout=KEY_SECONDS)
-        except SendFailed as error:  # Any other type would end aiokafka's background tasks.
+        except SendFailed as error:
+            # Raise one of aiokafka's own errors, because any other type would end its background tasks.
             raise errors.AuthenticationFailedError(str(error)) from error
         return msk_token(key, self._region, int(time.time()), f"Relay/{__version__}").expose()
 
@@ -127,7 +128,7 @@ class KafkaTopic:
         return _Reader(consumer, note)
 
     async def open_writer(self, stack: AsyncExitStack, /) -> Writer:
-        # A record may have fit in its topic only because it was compressed.
+        # Compress dead letters, because the original record may have fit in its topic only when compressed.
         producer = AIOKafkaProducer(
             **self._options,
             acks="all",
@@ -141,7 +142,7 @@ class KafkaTopic:
         return _Writer(producer, self.name)
 
     def _require_topic(self, topics: set[str]) -> None:
-        # Asking for a misspelled topic by name would create it.
+        # Search the list of all topics, because asking the broker for a misspelled topic by name would create it.
         if self.name not in topics:
             raise Misconfigured("the topic does not exist, or this user may not describe it")
 
@@ -176,6 +177,7 @@ async def _start(client: AIOKafkaConsumer | AIOKafkaProducer) -> None:
 
 
 def _connection_failure(text: str, cause: Exception | None) -> BrokerError:
+    """Build an error with advice from aiokafka's log message (`text`) and the exception that it logged."""
     if cause is not None and not str(cause):
         text += "no response" if isinstance(cause, TimeoutError) else "the broker closed the connection"
     if isinstance(cause, _LOGIN_ERRORS):
@@ -198,13 +200,15 @@ async def _stop(consumer: AIOKafkaConsumer) -> None:
 
 
 class _Reader:
-    limit: str | None = None
+    """Reads a topic, and commits each partition's offset up to its oldest unacknowledged record."""
+
+    limit: str | None = None  # Kafka has no limit that stops `receive` from reading further. See `Reader`.
 
     def __init__(self, consumer: AIOKafkaConsumer, note: Note) -> None:
         self._consumer = consumer
         self._note = note
         # Each partition's unacknowledged offsets, in order. There can be millions.
-        self._held: defaultdict[TopicPartition, array[int]] = defaultdict(lambda: array("q"))
+        self._unacked: defaultdict[TopicPartition, array[int]] = defaultdict(lambda: array("q"))
         self._next_offsets: dict[TopicPartition, int] = {}  # The offset after each partition's latest fetched record.
         self._refresh: asyncio.Future[bool] | None = None  # The latest metadata request of `_check_cluster`.
         self._leaderless: set[int] = set()  # The partitions that have been reported to have no leader.
@@ -212,15 +216,18 @@ class _Reader:
     async def receive(self, *, wait: bool) -> list[Message]:
         received = []
         for partition, records in await self._fetch(POLL_MS if wait else 0):
-            held = self._held[partition]
+            unacked = self._unacked[partition]
             for record in records:
-                at = bisect_left(held, record.offset)
-                if at == len(held) or held[at] != record.offset:  # A rebalance rewinds to the committed offset.
-                    held.insert(at, record.offset)
+                at = bisect_left(unacked, record.offset)
+                # A rebalance rewinds to the committed offset, so a record may be fetched again before its ack.
+                is_repeat = at < len(unacked) and unacked[at] == record.offset
+                if not is_repeat:
+                    unacked.insert(at, record.offset)
                     received.append(_parse(record))
                 self._next_offsets[partition] = record.offset + 1
         self._note_leaderless()
-        if any(self._held.values()):
+        # Check for an outage only while no record waits for its ack.
+        if any(self._unacked.values()):
             self._refresh = None
         else:
             self._check_cluster()
@@ -230,15 +237,16 @@ class _Reader:
         partitions = set()
         for message in messages:
             partition, offset = message.handle
-            held = self._held[partition]
-            del held[bisect_left(held, offset)]
+            unacked = self._unacked[partition]
+            del unacked[bisect_left(unacked, offset)]
             partitions.add(partition)
         offsets = {}
         for partition in partitions & self._consumer.assignment():
-            held, next_offset = self._held[partition], self._next_offsets[partition]
-            offsets[partition] = min(held[0], next_offset) if held else next_offset
+            unacked, next_offset = self._unacked[partition], self._next_offsets[partition]
+            offsets[partition] = min(unacked[0], next_offset) if unacked else next_offset
         if offsets:
-            # A rebalance makes the next owner read these records again. Reconnecting would only cause another one.
+            # The commit fails after a rebalance, and the partition's next owner then reads these records again. Ignore
+            # the error, because reconnecting would only cause another rebalance.
             with suppress(errors.CommitFailedError):
                 await self._consumer.commit(offsets)
 

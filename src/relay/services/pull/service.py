@@ -59,9 +59,11 @@ async def receive(
 async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
     """Lease due deliveries, and return them once the quorum has confirmed their events.
 
-    `barrier` waits for the standbys. It needs PostgreSQL's `timeline` from before the read, to detect a failover.
+    Dead-letter a delivery instead if its event is missing, or is not from the endpoint's source.
     """
-    deps, timeline = ctx.deps, ctx.deps.barrier.timeline
+    deps = ctx.deps
+    # The barrier waits for the standbys. To detect a failover, it needs PostgreSQL's timeline from before the read.
+    timeline = deps.barrier.timeline
     policy = deps.destinations.retry_policy(endpoint.config.retry)
     pulled, without_event = await deps.store(PullQueue).lease(
         ctx.tenant,
@@ -74,11 +76,11 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     )
     await _dead_letter(ctx, without_event, DeadReason.EVENT_MISSING, "the event is not in the journal")
     # An endpoint's `source` can change after a delivery was created.
-    others = {delivery.id for delivery in pulled if not may_receive(endpoint.config.source, delivery.source)}
+    from_other_source = {delivery.id for delivery in pulled if not may_receive(endpoint.config.source, delivery.source)}
     await _dead_letter(
-        ctx, [Lease(delivery_id, token) for delivery_id in others], DeadReason.SOURCE_CHANGED, OTHER_SOURCE
+        ctx, [Lease(delivery_id, token) for delivery_id in from_other_source], DeadReason.SOURCE_CHANGED, OTHER_SOURCE
     )
-    pulled = [delivery for delivery in pulled if delivery.id not in others]
+    pulled = [delivery for delivery in pulled if delivery.id not in from_other_source]
     if not pulled or not deps.barrier.standbys_needed:
         return pulled
     leases = [Lease(delivery.id, token) for delivery in pulled]
@@ -104,6 +106,7 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
     deps, leases = ctx.deps, given.parsed()
     leased = await deps.store(PullQueue).find(endpoint_id, leases)
     result = await deps.queue.record([acked_attempt(delivery) for delivery in leased])
+    # These leases were no longer held, or another ack had already completed their deliveries.
     unchanged = result.lost | result.acked_concurrently
     acked = [delivery for delivery in leased if delivery.lease not in unchanged]
     if acked:
@@ -122,8 +125,8 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
         deps.emit(DeliveriesAcked(tuple(telemetry)))
     for outcome, count in Counter(result.closed.values()).items():
         deps.emit(ReceiptsClosed(outcome, count))
-    late = await _ack_late(ctx, endpoint_id, leases - {delivery.lease for delivery in acked})
-    return _applied(len(acked) + late, leases)
+    late_count = await _ack_late(ctx, endpoint_id, leases - {delivery.lease for delivery in acked})
+    return _applied(len(acked) + late_count, leases)
 
 
 async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
@@ -164,9 +167,8 @@ async def release(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> Leases
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
     leased = await ctx.deps.store(PullQueue).find(endpoint_id, leases)
-    return _applied(
-        await ctx.deps.queue.release([delivery.lease for delivery in leased if not delivery.is_expired]), leases
-    )
+    unexpired = [delivery.lease for delivery in leased if not delivery.is_expired]
+    return _applied(await ctx.deps.queue.release(unexpired), leases)
 
 
 async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:

@@ -25,12 +25,13 @@ RECENT = 20
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True)
 async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = None) -> RecoveryShown:
+    """Start a recovery. `tenants` names one tenant, or is `*` for all the tenants that the caller can act in."""
     now = ctx.deps.runtime.now()
     if new.since > now + MAX_CLOCK_SKEW:
         raise invalid_field("since", "This time is in the future. Use a time before the outage began.")
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     resolved = await ctx.resolve_tenants(tenants)
-    if isinstance(resolved, str):
+    if isinstance(resolved, str):  # One tenant
         tenant = resolved
         scope = RecoveryScope.ORGANIZATION if new.include_customers else RecoveryScope.TENANT
     else:
@@ -39,7 +40,7 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     if new.endpoint is not None:
         tenant, endpoint_id = await _find_endpoint(ctx, tenant, scope, new.endpoint)
         scope = RecoveryScope.TENANT
-    since = min(max(new.since, ids.EPOCH), now)
+    since = min(max(new.since, ids.EPOCH), now)  # Clamp the time to the period from 1970 until now.
     spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
     try:
         recovery = await ctx.deps.store(RecoveryStore).create(ctx.new_id(), spec, ctx.author)
@@ -72,17 +73,24 @@ async def cancel_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
 
 @query(portal=True)
 async def get_manual_disabling(ctx: Context, endpoint_id: UUID) -> ManualDisabling:
+    """Return whether a user has disabled the endpoint, and when such a period first skipped events."""
     return await ctx.deps.store(RecoveryStore).manual_disabling(ctx.tenant, endpoint_id)
 
 
 @query()
 async def find_endpoint_id(ctx: Context, id_or_name: str) -> str | None:
     """Return the id of the tenant's endpoint that a recovery would cover, or None if there is none."""
-    found = id_or_name.isprintable() and await _look_up(ctx, ctx.tenant, RecoveryScope.TENANT, id_or_name)
-    return ids.write(ids.ENDPOINT, found[1]) if found else None
+    if not id_or_name.isprintable():
+        return None
+    found = await _look_up(ctx, ctx.tenant, RecoveryScope.TENANT, id_or_name)
+    if found is None:
+        return None
+    _, endpoint_id = found
+    return ids.write(ids.ENDPOINT, endpoint_id)
 
 
 def _visible_scope(ctx: Context) -> RecoveryScope:
+    """Return the widest scope in which the caller can see or start recoveries."""
     if ctx.manages_own_customers:
         return RecoveryScope.ORGANIZATION
     return RecoveryScope.INSTALLATION if ctx.is_operator and ctx.selected_tenant is None else RecoveryScope.TENANT

@@ -15,7 +15,7 @@ from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 
 LISTED = "listed"
-"""The name that forms give to the mode `failed` with `as_listed`."""
+"""A form's choice that stands for `mode="failed"` together with `as_listed=True`. See `ReplayNew`."""
 
 
 def mode_fields(choice: str) -> dict[str, object]:

@@ -18,7 +18,7 @@ from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
 
-# Relay sends nothing while it passes over deliveries that have no attempt in the period.
+# The timeout is long, because the server sends nothing while it skips deliveries that have no attempt in the period.
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 
 

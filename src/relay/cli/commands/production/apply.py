@@ -56,6 +56,7 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitt
         raise click.UsageError("--exit-code works only in a dry run. Add --dry-run.")
     variables = Variables(os.environ)
     try:
+        # Read one extra byte, so that `load` can tell that the file is too large.
         document = yaml_text.load(read_bytes(file, streams, limit=yaml_text.MAX_BYTES + 1))
         document = openapi.read_webhooks(document) if openapi.is_openapi(document) else variables.expand(document)
         insert_scripts(document, Path(file).parent)
@@ -87,7 +88,8 @@ def _show_result(streams: Streams, result: ConfigApplied) -> None:
     streams.result(result, "\n".join(map(printable, [*_diff_lines(result), *preview])))
     if impact and not preview:
         warn_of_impact(streams, impact, is_dry_run=result["dry_run"])
-    elif result["changes"] and "impact" not in set(result):  # mypy assumes that every server sends this key.
+    # An older Relay sends no `impact`. Without `set`, mypy would assume that the key is always there.
+    elif result["changes"] and "impact" not in set(result):
         note_no_preview(streams, TOO_OLD)
 
 
@@ -120,14 +122,15 @@ def _hide_variables(result: ConfigApplied, variables: Variables) -> None:
             sample["reason"] = variables.redact(sample["reason"])
     for change in result["changes"]:
         for field in change["fields"]:
-            if variables.are_used_in((*change["path"], *field["field"].split(".", 2))):
+            path_in_file = (*change["path"], *field["field"].split(".", 2))
+            if variables.are_used_in(path_in_file):
                 for side in ("old", "new"):
                     if field[side] is not None:
                         field[side] = json.dumps(MASK)
 
 
 def _field_lines(name: str, old: str | None, new: str | None) -> Iterator[str]:
-    """Describe a change between two JSON texts. For endpoint defaults and formats, show only the changed members."""
+    """Describe a change between two JSON texts. For `_ITEMIZED_FIELDS`, show only the changed members."""
     is_itemized = name in _ITEMIZED_FIELDS and old != new
     if is_itemized and old and new and old.startswith("{") and new.startswith("{"):
         before, after = json.loads(old), json.loads(new)

@@ -95,7 +95,10 @@ def command(
 
 
 def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool = False) -> ReceiptDetail:
-    """Return the receipt with this ID, or else that of the newest event with this ID. Continue in its tenant."""
+    """Return the receipt with this ID, or else that of the newest event with this ID.
+
+    If the client spans all tenants, its later calls act in the receipt's tenant.
+    """
     if reference.startswith("rcp_") and "/" in reference:
         raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, or use --event-id.")
     receipt = _find(relay, reference, streams, must_be_unique=must_be_unique)
@@ -126,7 +129,7 @@ def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique:
 
 
 def newest_first(receipts: Iterable[ReceiptShown]) -> list[ReceiptShown]:
-    """Sort the results of several pages, because a search returns whole words before partial matches."""
+    """Sort receipts by ID, and so by time. A search returns them in another order, with whole-word matches first."""
     return sorted(receipts, key=lambda receipt: receipt["receipt_id"], reverse=True)
 
 
@@ -152,7 +155,7 @@ def print_receipt(relay: ApiClient, receipt: ReceiptDetail, streams: Streams) ->
         streams.document(receipt)
     else:
         if receipt["state"] != "closed":
-            name_owner(relay, receipt)
+            name_owner(relay, receipt)  # Makes the suggested commands name the receipt's tenant.
         show(streams, _fetch_view(relay, receipt))
 
 

@@ -22,13 +22,13 @@ def is_openapi(document: Document) -> bool:
 
 def read_webhooks(document: Document) -> Document:
     sections = [section for section in _SECTIONS if isinstance(document.value.get(section), dict)]
-    webhooks = {name: section for section in sections for name in document.value[section]}
-    if not webhooks:
+    section_of_webhook = {name: section for section in sections for name in document.value[section]}
+    if not section_of_webhook:
         detail = "The document has no `webhooks` or `x-webhooks`. Describe your events there, as OpenAPI 3.1 defines."
         raise InvalidFile(detail, document.line(("webhooks",)) or 1)
     entries = {}
     lines: dict[Path, int] = {}
-    for name, section in webhooks.items():
+    for name, section in section_of_webhook.items():
         line = document.line((section, name)) or 1
         lines["event_types", name] = line
         try:

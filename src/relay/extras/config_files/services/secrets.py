@@ -1,4 +1,4 @@
-"""Say what a file's new secret does to the secrets that a source or an endpoint already has.
+"""Warn about the effects of a configuration file that replaces a source's or an endpoint's secret.
 
 These are warnings, because only the user knows whether the file or Relay has the right secret.
 
@@ -59,7 +59,7 @@ async def warn_of_endpoint_secret(
 ) -> None:
     """Describe the replacement of an endpoint's secret. `current` has its stored secrets.
 
-    A custom `hmac` format with room for only one signature gets its warning about the overlap from `rotation_warning`.
+    If a custom `hmac` format holds only one signature, `rotation_warning` describes the overlap instead.
     """
     if secret == current.secret:
         return
@@ -78,14 +78,16 @@ async def warn_of_endpoint_secret(
 def _describe_signing(
     ctx: Context, endpoint: Endpoint, current: Destination, new: EndpointConfig, secret: Secret, overlap: float
 ) -> list[str]:
+    """Return warnings about which of the older secrets still sign requests after the change."""
     warnings, until = [], endpoint.previous_secret_expires_at
-    if until is not None and current.previous_secret not in (None, secret):
+    drops_oldest_secret = current.previous_secret not in (None, secret)
+    if until is not None and drops_oldest_secret:
         warnings.append(
             f"This change ends the overlap that was to last until {timestamps.write(until)}. "
             "The oldest secret stops signing at once, so make sure that the receiver no longer needs it."
         )
     if overlap:
-        # Relay may have generated a first key pair, which the user then cannot apply again.
+        # Relay may have generated the endpoint's first key pair. The user cannot apply that again, so omit the remedy.
         is_first_key = endpoint.public_key is None and is_private_key(new.signature, secret.expose())
         remedy = "" if is_first_key else " To stop that now, apply the new `secret` with `overlap_seconds: 0`."
         warnings.append(f"The replaced secret also signs until {_time_after(ctx, overlap)}.{remedy}")
@@ -98,7 +100,7 @@ async def _describe_overwrite(ctx: Context, plan: Plan, subject: str, remedy: st
         plan.outside_secret_changes = await ctx.deps.store(AuditLog).outside_secret_changes(ctx.tenant)
     if (at := plan.outside_secret_changes.get(subject)) is None:
         return []
-    # The audit entries of 0.4.0 and earlier do not say whether an apply made them.
+    # The warning says "apparently", because audit entries of 0.4.0 and earlier do not say whether an apply made them.
     when = timestamps.write(at)
     return [f"The file overwrites a secret that was changed at {when}, apparently outside `relay apply`. {remedy}"]
 

@@ -23,6 +23,6 @@ async def find_task(ctx: Context, task_id: UUID) -> Replay | None:
     if not ctx.is_organization:
         return await ctx.deps.store(ReplayStore).get(ctx.tenant, task_id)
     found = await ctx.deps.store(ReplayStore).of_customers(
-        ctx.tenant, ReplayFilter(task_id, task_id), ascending=True, limit=1
+        ctx.tenant, ReplayFilter(lowest=task_id, highest=task_id), ascending=True, limit=1
     )
     return found[0] if found else None

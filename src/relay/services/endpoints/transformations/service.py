@@ -156,20 +156,27 @@ async def _load_editable(ctx: Context, endpoint_id: UUID) -> EndpointConfig:
 
 
 async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, quota: PortalQuota) -> _Draft:
+    """Check that the caller may try the script, charge `quota`, and return the script with its endpoint.
+
+    The script is the stored one, with the changes in `given` applied.
+    """
     config = await _load_editable(ctx, endpoint_id)
     await rules.require_confinement(ctx)
     script = rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
     rules.check_variables(script)
     await ctx.use_quota(quota)
-    if config.transformation and script.by_customer:  # An unchanged script keeps its author.
+    # `merge` keeps `by_customer` only if the script is unchanged. Any other script counts as the caller's.
+    if config.transformation and script.by_customer:
         is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint_id, config.transformation.revision)
     else:
-        script, is_restricted = replace(script, by_customer=ctx.customer_access is not None), ctx.is_restricted
+        script = replace(script, by_customer=ctx.customer_access is not None)
+        is_restricted = ctx.is_restricted
     shown = portal.shown_to(ctx.customer_access, config)
-    # The content type decides how the body is encoded, and is no secret.
+    # Unmask the headers that are never secret, because the content type decides how the body is encoded.
     public = {name: value for name, value in config.headers.items() if name.lower() in PUBLIC_HEADERS}
     keeps_body = config.sign_as_vendor and await needs_same_body(ctx, await load_endpoint(ctx, endpoint_id))
-    return _Draft(replace(shown, headers={**shown.headers, **public}), script, is_restricted, keeps_body)
+    shown = replace(shown, headers={**shown.headers, **public})
+    return _Draft(shown, script, has_restricted_author=is_restricted, needs_same_body=keeps_body)
 
 
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
@@ -181,22 +188,34 @@ def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
 
 
 async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_request: bool) -> TransformationTested:
+    """Run the script on one event, and redact credentials from its URL, headers, logs and messages.
+
+    With `with_request`, also preview the request that Relay would send, and warn of mistakes in the code.
+    """
     config, script = draft.config, draft.script
-    given, result = await run_script(
+    script_input, result = await run_script(
         ctx, config, script, claimed, has_restricted_author=draft.has_restricted_author, with_warnings=True
     )
     outcome = result.outcome
     output = outcome if isinstance(outcome, Transformed) else None
     failure = outcome if isinstance(outcome, ScriptFailure) else None
-    redactor = message_redactor(script, given)
-    mask = redactor.whole.redact_text
-    warnings = [*result.warnings, *(output_warnings(config.transport, given, output) if output else ())]
+    redactor = message_redactor(script, script_input)
+    mask = redactor.whole.redact_text  # Hides whole credentials. `redactor.redact` also hides their fragments.
+    warnings = list(result.warnings)
+    if output:
+        warnings += output_warnings(config.transport, script_input, output)
     if draft.needs_same_body and output and output.body != claimed.payload:
         warnings.append(CHANGED_BODY)
     if with_request:
         warnings += code_warnings(script.code, latest_only=config.latest_only)
+    request = None
+    if output and with_request:
+        request = await preview_request(ctx, config, claimed, script, script_input, output)
+    error = None
+    if failure:
+        error = TransformationError(kind=failure.kind, message=redactor.redact(failure.message), line=failure.line)
     return TransformationTested(
-        request=await preview_request(ctx, config, claimed, script, given, output) if output and with_request else None,
+        request=request,
         method=output.method if output else None,
         url=mask(output.url) if output else None,
         headers={name: mask(value) for name, value in output.headers.items()} if output else {},
@@ -204,6 +223,5 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
         canceled=isinstance(outcome, Canceled),
         logs=list(map(redactor.redact, result.logs)),
         warnings=list(map(redactor.redact, dict.fromkeys(warnings))),
-        error=failure
-        and TransformationError(kind=failure.kind, message=redactor.redact(failure.message), line=failure.line),
+        error=error,
     )

@@ -85,13 +85,15 @@ def etag(endpoint: Versioned[EndpointShown]) -> str:
 
 
 def has_token(endpoint: EndpointShown) -> bool:
+    """Return whether the endpoint's secret is a token, such as a chat bot's, instead of a signing secret."""
     return DRIVERS[endpoint.transport].has_token
 
 
 async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
-    """Return to the endpoint's page after a change, unless there is something that the page would not show.
+    """Respond to a saved change, normally by redirecting to the endpoint's page.
 
-    That is a one-time warning, or `harm`: the change's harmful effect on recent events.
+    Show a result page instead if the change has a one-time warning, which the endpoint's page would not repeat, or if
+    it has `harm`: a harmful effect on recent events.
     """
     back = current_endpoint_url(visit)
     if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):

@@ -1,4 +1,7 @@
-"""The last step of a setup: the endpoint's newest delivery, and why the source rejects requests."""
+"""Load and stream the last step of the console's guided setup, which shows whether events arrive.
+
+The step shows the endpoint's newest delivery. If the source rejects requests, it also shows the reason.
+"""
 
 from __future__ import annotations
 
@@ -26,14 +29,20 @@ from relay.web.auth.caller import require_scope
 
 POLL_SECONDS = 1.0
 
-_ONE = {"limit": 1}
+_LIMIT_ONE = {"limit": 1}
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The live part of the last step.
+    """The part of the step that updates while the page is open.
 
-    Relay keeps rejected requests for a retry. `unverified` counts them until the source has accepted an event.
+    Attributes:
+        status: The status of the newest delivery, or None if the endpoint has no delivery yet.
+        cause: Why that delivery failed, if it did.
+        rejection: The source's last rejection, if it is still rejecting requests.
+        unverified: The number of rejected requests that Relay kept for a retry. It is 0 once the source has accepted an
+            event.
+        has_vendor_secret: Whether the source's provider needs a secret.
     """
 
     endpoint_id: str
@@ -47,7 +56,9 @@ class Result:
 
 
 async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | None = None) -> Result:
-    page = await list_deliveries(visit.client, ids.parse(ids.ENDPOINT, endpoint_id), parse_body(DeliveryQuery, _ONE))
+    page = await list_deliveries(
+        visit.client, ids.parse(ids.ENDPOINT, endpoint_id), parse_body(DeliveryQuery, _LIMIT_ONE)
+    )
     delivery = next(iter(page.data), None)
     rejection, unverified, has_vendor_secret = None, 0, False
     if source is not None:
@@ -55,7 +66,7 @@ async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | 
         rejection = source.last_rejection if source_status(source.model_dump()) is Status.REJECTING else None
         if source.last_event is None:
             source_id = ids.parse(ids.SOURCE, source.id)
-            unverified = (await list_rejections(visit.client, source_id, parse_body(PageQuery, _ONE))).total
+            unverified = (await list_rejections(visit.client, source_id, parse_body(PageQuery, _LIMIT_ONE))).total
     # Hide a rejection that a newer event has superseded. The source's record of its last event lags by a few seconds.
     if rejection and delivery and not unverified and rejection.at <= delivery_row(delivery, None).received_at:
         rejection = None

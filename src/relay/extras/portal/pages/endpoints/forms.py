@@ -1,7 +1,7 @@
 """Add and edit endpoints.
 
-An edit sends only the fields that the customer changed. Sending an unchanged URL would cost the endpoint its access to
-private networks.
+An edit sends only the fields that the customer changed. A URL submitted in the portal cannot reach private networks,
+so sending even an unchanged URL would end the endpoint's access to them.
 """
 
 from __future__ import annotations
@@ -53,9 +53,10 @@ async def show_new(visit: Visit) -> Response:
 
 
 async def add(visit: Visit) -> Response:
-    before = await _new_values(visit)
-    if not visit.form.get("channels"):  # The default channels may have been set after the form was opened.
-        before = _as_shown(visit, before)
+    before = await _default_values(visit)
+    # The default channels may have been set after the form was opened. An empty field must not then override them.
+    if not visit.form.get("channels"):
+        before = _with_shown_channels(visit, before)
     try:
         created = await create_endpoint(visit.client, parse_body(EndpointNew, _changes(visit.form, before)))
     except ProblemError as rejection:
@@ -78,7 +79,8 @@ async def save(visit: Visit) -> Response:
         if "preview" in visit.form:
             given = parse_body(FilterToTest, {"filter": _parse_filter(visit.form.get("filter", ""))})
             return await _form(visit, endpoint, preview=await try_filter(visit.client, endpoint_id, given))
-        change = parse_body(EndpointChange, _changes(visit.form, _as_shown(visit, _values(endpoint))))
+        before = _with_shown_channels(visit, _form_values(endpoint))
+        change = parse_body(EndpointChange, _changes(visit.form, before))
         if warnings := await _channel_warnings(visit, change):
             return await _form(visit, endpoint, warnings=warnings)
         await change_endpoint(visit.client, endpoint_id, change)
@@ -107,10 +109,11 @@ async def _form(
     preview: FilterTested | None = None,
     warnings: Sequence[str] = (),
 ) -> Response:
+    """Render the form with any values that were submitted. `endpoint` is None for a new endpoint."""
     transports = list(await list_transports(visit.client))
     if endpoint is not None:
         transports = [name for name in transports if name == endpoint.transport]
-    saved = await _new_values(visit) if endpoint is None else _values(endpoint)
+    saved = await _default_values(visit) if endpoint is None else _form_values(endpoint)
     values = {**saved, "shown_channels": saved["channels"], **visit.form}
     values["url"] = credential_fields.mask_login(values["url"])
     return visit.render(
@@ -132,11 +135,11 @@ def _errors(visit: Visit, rejection: ProblemError) -> dict[str, str]:
     return form_errors(rejection, DRIVERS[transport_for_url(visit.form.get("url", ""))])
 
 
-async def _new_values(visit: Visit) -> dict[str, str]:
+async def _default_values(visit: Visit) -> dict[str, str]:
     return _EMPTY | {"channels": ", ".join((await get_endpoint_defaults(visit.client)).get("channels", ()))}
 
 
-def _as_shown(visit: Visit, values: dict[str, str]) -> dict[str, str]:
+def _with_shown_channels(visit: Visit, values: dict[str, str]) -> dict[str, str]:
     """Replace the channels in `values` with those that the form opened with.
 
     An untouched field then counts as unedited, so saving does not undo a change that someone else made meanwhile.
@@ -144,7 +147,7 @@ def _as_shown(visit: Visit, values: dict[str, str]) -> dict[str, str]:
     return values | {"channels": visit.form.get("shown_channels", values["channels"])}
 
 
-def _values(endpoint: EndpointShown) -> dict[str, str]:
+def _form_values(endpoint: EndpointShown) -> dict[str, str]:
     return {
         "url": endpoint.url or "",
         # A text input cannot hold line breaks.

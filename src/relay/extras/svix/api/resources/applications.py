@@ -108,7 +108,7 @@ async def put_application(request: Request) -> HttpResponse:
 @router.operation("PATCH /app/{app}", Scope.ADMIN, Scope.PORTAL)
 @router.describe(responses.ApplicationOut, body=ApplicationPatch)
 async def patch_application(request: Request) -> HttpResponse:
-    await request.application()
+    await request.application()  # Raises if the application does not exist.
     return respond(_application_out(_found(await _change(request, ApplicationPatch))))
 
 
@@ -133,11 +133,12 @@ async def find_or_create(request: Request, given: ApplicationIn | None) -> Clien
 async def _get_or_create(
     client: Client, given: ApplicationIn, *, is_likely_new: bool = False
 ) -> tuple[TenantRow, bool]:
-    """Return the application with the given uid, and whether this call created it.
+    """Find the application with the given uid, or create it. Return it, and whether this call created it.
 
     With `is_likely_new`, try to create it without looking it up first.
     """
-    # The database rejects a uid that is taken, but not one that is another application's tenant ID.
+    # Always look up a uid that resembles a tenant ID. The database rejects a uid that is taken, but not one that is
+    # another application's tenant ID.
     looks_first = not is_likely_new or (given.uid or "").startswith(ID_PREFIX)
     if given.uid is not None and looks_first and (existing := await applications.find_application(client, given.uid)):
         if existing.config.uid != given.uid:  # It is that application's tenant ID.
