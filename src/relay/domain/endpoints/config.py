@@ -458,5 +458,5 @@ class Endpoint:
     # False if an earlier release wrote the endpoint last, so its `source` may still have to be inferred from its other
     # settings. See `relay.domain.endpoints.implied_links`.
     is_link_checked: bool = True
-    # Whether its source is a vendor's or, if it has none, whether any source of its tenant is.
+    # Whether its `source` is a vendor source. Without a `source`, whether its tenant has any vendor source.
     has_vendor_source: bool = False

@@ -34,13 +34,14 @@ class PrivateKey:
 
     @classmethod
     def parse(cls, text: str) -> PrivateKey | None:
-        """Read either format. Return None if the text is malformed, or includes the public key of another seed."""
+        """Read a seed, with or without its public key. Return None if it is malformed or the two do not match."""
         try:
             raw = b64decode(text.removeprefix(PRIVATE_PREFIX), validate=True)
             key = cls(raw[:SEED_BYTES])
         except ValueError:
             return None
-        return key if raw[SEED_BYTES:] in (b"", key._key.public_key().public_bytes_raw()) else None
+        appended_public_key = raw[SEED_BYTES:]
+        return key if appended_public_key in (b"", key._key.public_key().public_bytes_raw()) else None
 
     def secret(self) -> Secret:
         return Secret(PRIVATE_PREFIX + b64encode(self._key.private_bytes_raw()).decode())

@@ -47,5 +47,7 @@ def due_stage(
     if not failure.is_reported:
         return Stage.STARTED if failure.until - failure.since >= MIN_DURATION else None
     if current.is_widespread:
-        return Stage.CONTINUES if now >= max(sent_at or failure.since, failure.since) + REMINDER_TIME else None
+        # A notice from before this failure began does not count.
+        last_notice_at = max(sent_at or failure.since, failure.since)
+        return Stage.CONTINUES if now >= last_notice_at + REMINDER_TIME else None
     return Stage.ENDED if now - failure.until >= QUIET_TIME else None

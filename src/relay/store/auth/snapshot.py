@@ -1,7 +1,7 @@
 """Load the active credentials, keep them up to date, and decrypt source secrets on demand.
 
-The first load reads all credentials in pages, and later loads read only the changes. The credentials that a load
-returns always match their version.
+The first load reads all credentials in pages, and later loads read only the changes. The database numbers the
+versions of the credentials. A load returns the exact state of one version, never a mix of several.
 """
 
 from __future__ import annotations
@@ -31,6 +31,8 @@ PAGE_SIZE = 1_000
 
 
 class _Key(msgspec.Struct):
+    """An API key's row. `expires_in` is the number of seconds until `expires_at`."""
+
     tenant: str
     name: str
     scopes: frozenset[Scope]
@@ -43,8 +45,9 @@ class _Key(msgspec.Struct):
 class _Source(msgspec.Struct):
     """A source's row. A vendor's has a `provider` and no `auth`. Hashes and ciphertexts are hexadecimal.
 
-    `keyed` says whether the source has API keys. The `previous_` fields describe the secret before the last rotation,
-    which stays valid for another `previous_for` seconds.
+    `keyed` says whether the source ever had an API key. `sha256` is the hash of the bearer secret or, for a vendor, of
+    the token in its URL. The `previous_` fields describe the secret before the last rotation, which stays valid for
+    another `previous_for` seconds. See `Source` and `VendorSource` for the other fields.
     """
 
     tenant: str
@@ -88,7 +91,7 @@ _decode = msgspec.json.Decoder(_Changes).decode
 
 @dataclass(frozen=True, slots=True)
 class _Snapshot:
-    """Credentials, and a UUID that identifies their version even if its number is reused."""
+    """One version of the credentials. `mark` identifies that version even if its number is reused."""
 
     credentials: CredentialSet
     mark: UUID | None
@@ -127,6 +130,7 @@ class CredentialReader:
 
     async def _load_all(self) -> _Snapshot:
         """Load all credentials in pages. The version is read first, so the pages may include later changes."""
+        # Without a known version and mark, this statement returns only the current ones.
         current, _ = await self._read_changes("changed_credentials", None, None)
         credentials = CredentialSet(current["version"])
         after = ("", b"", UUID(int=0))  # The last tenant, key and source that were read.
@@ -144,25 +148,27 @@ class CredentialReader:
         row, changes = await self._read_changes("changed_credentials", version, known.mark)
         if changes is not None:
             return _Snapshot(known.credentials.with_changes(row["version"], changes), row["mark"])
-        return known if (row["version"], row["mark"]) == (version, known.mark) else None
+        is_unchanged = (row["version"], row["mark"]) == (version, known.mark)
+        return known if is_unchanged else None
 
     async def _read_changes(
         self, statement: str, *arguments: object
     ) -> tuple[asyncpg.Record, CredentialChanges | None]:
+        """Run a statement. Return its only row, and the decoded `changes` column, which may be None."""
         # Count expiry from before the query, so that a slow response cannot extend a credential's life.
         requested_at = self._monotonic()
         (row,) = await self._database.fetch(statement, *arguments)
         if row["changes"] is None:
             return row, None
-        return row, _changes(_decode(row["changes"]), self._vault, requested_at)
+        return row, _convert_changes(_decode(row["changes"]), self._vault, requested_at)
 
 
-def _changes(rows: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
+def _convert_changes(rows: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
     """Convert the changed rows. In both the rows and the result, None removes an entry."""
-    # Whether each top-level tenant is an organization, each customer's parent, and who restricts its customers' keys.
-    tenants: dict[str, bool | None] = dict.fromkeys(rows.tenants)
-    parents: dict[str, str | None] = dict.fromkeys(rows.tenants)
-    restricting: dict[str, bool | None] = dict.fromkeys(rows.tenants)
+    # Each changed tenant starts as removed from all three maps. The loop adds it to those that apply to it.
+    tenants: dict[str, bool | None] = dict.fromkeys(rows.tenants)  # Whether a top-level tenant is an organization.
+    parents: dict[str, str | None] = dict.fromkeys(rows.tenants)  # A customer's organization.
+    restricting: dict[str, bool | None] = dict.fromkeys(rows.tenants)  # Whether it restricts its customers' keys.
     for tenant_id, tenant in rows.tenants.items():
         if tenant is None:
             continue
@@ -193,10 +199,12 @@ def _any_source(source_id: UUID, row: _Source, vault: Vault, requested_at: float
 
 
 def _source(row: _Source, vault: Vault, requested_at: float) -> Source:
-    secrets = [SourceSecret(_bytes(row.sha256), row.secret_id, None, _LazySigner(vault, _bytes(row.ciphertext)))]
+    signer = _LazySigner(vault, _from_hex(row.ciphertext))
+    secrets = [SourceSecret(_from_hex(row.sha256), row.secret_id, until=None, signer=signer)]
     if row.previous_for is not None and row.previous_for > 0:
-        until, signer = requested_at + row.previous_for, _LazySigner(vault, _bytes(row.previous_ciphertext))
-        secrets.append(SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, until, signer))
+        until = requested_at + row.previous_for
+        previous_signer = _LazySigner(vault, _from_hex(row.previous_ciphertext))
+        secrets.append(SourceSecret(_from_hex(row.previous_sha256), row.previous_secret_id, until, previous_signer))
     type_from = None if row.type_from is None else parse_type_from(row.type_from)
     return Source(row.tenant, row.name, row.auth, row.subject, tuple(secrets), row.keyed, type_from)
 
@@ -204,14 +212,15 @@ def _source(row: _Source, vault: Vault, requested_at: float) -> Source:
 def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: float) -> VendorSource:
     assert row.provider is not None, "a listed source without `auth` has a provider"
     assert row.sha256 is not None, "a vendor source has a URL"
-    credentials = [VendorCredential(bytes.fromhex(row.sha256), _bytes(row.ciphertext))]
+    credentials = [VendorCredential(bytes.fromhex(row.sha256), _from_hex(row.ciphertext))]
     if row.previous_for is not None:  # An expired URL stays known, so that its rejections can be explained.
         url_sha256 = bytes.fromhex(row.previous_sha256 or row.sha256)
         credentials.append(
-            VendorCredential(url_sha256, _bytes(row.previous_ciphertext), requested_at + row.previous_for)
+            VendorCredential(url_sha256, _from_hex(row.previous_ciphertext), requested_at + row.previous_for)
         )
     overrides = {**(row.options or {}), "keep_rejected": row.keep_rejected}
-    revision, decrypt = VendorRevision(source_id, row.secret_id, overrides), partial(readable_secret, vault)
+    revision = VendorRevision(source_id, row.secret_id, overrides)
+    decrypt = partial(readable_secret, vault)
     return VendorSource(
         row.tenant,
         row.name,
@@ -222,7 +231,7 @@ def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: fl
         decrypt,
         row.by_customer,
         row.created_since_0_5,
-        _bytes(row.token_key_ciphertext),
+        _from_hex(row.token_key_ciphertext),
     )
 
 
@@ -240,5 +249,5 @@ class _LazySigner:
         return self.signer
 
 
-def _bytes(text: str | None) -> bytes | None:
+def _from_hex(text: str | None) -> bytes | None:
     return None if text is None else bytes.fromhex(text)

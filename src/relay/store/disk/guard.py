@@ -4,7 +4,9 @@ The reserve is the space that only deliveries, crash recovery and pruning may us
 other programs cannot take it.
 
 The guard measures the volume again after each mebibyte that it admits, so a burst cannot pass between two samples.
-Near the reserve, lock files limit the concurrent large writes of all processes to the number that fit.
+
+A write of a mebibyte or more is large. When space is short, each large write must hold a slot, which is a lock file
+that all processes share. A write can take slot N only if N writes of its size fit.
 """
 
 from __future__ import annotations
@@ -26,6 +28,7 @@ SAMPLE_BYTES = MIB
 CONCURRENT_WRITES = 64
 """A large write needs no lock file if this many of its size fit."""
 TURN_SECONDS = 5.0
+"""How long a large write waits for a slot."""
 _POLL_SECONDS = 0.02
 
 AT_RESERVE = "the database's disk is full, apart from the reserve for deliveries and pruning"
@@ -33,21 +36,22 @@ UNGUARDED = nullcontext()
 
 
 class DiskGuard:
-    """One pool's view of the volume. All methods can raise `StoreUnavailable`."""
+    """One connection pool's view of the volume. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, volume: Volume, runtime: Runtime) -> None:
         self._runtime = runtime
         self._volume = volume
         self._space = DiskSpace(0, 0)
         self._expires_at = -math.inf
-        self._admitted = 0  # The bytes that were checked since the last measurement.
+        self._bytes_since_measurement = 0
 
     def measure(self) -> DiskSpace:
         try:
             self._space = self._volume.measure()
         except OSError as error:
             raise _unreadable(error) from error
-        self._expires_at, self._admitted = self._runtime.monotonic() + SAMPLE_SECONDS, 0
+        self._expires_at = self._runtime.monotonic() + SAMPLE_SECONDS
+        self._bytes_since_measurement = 0
         return self._space
 
     def sample(self) -> DiskSpace:
@@ -64,8 +68,8 @@ class DiskGuard:
 
     def check(self, size: int = 0) -> None:
         """Raise `DiskFull` unless `size` bytes of new data fit."""
-        self._admitted += size
-        if self._admitted >= SAMPLE_BYTES or self._runtime.monotonic() >= self._expires_at:
+        self._bytes_since_measurement += size
+        if self._bytes_since_measurement >= SAMPLE_BYTES or self._runtime.monotonic() >= self._expires_at:
             self.measure()
         if not self._space.admits(size):
             raise DiskFull(AT_RESERVE)
@@ -81,10 +85,10 @@ class DiskGuard:
         self.check(size)
         if size < SAMPLE_BYTES or self._space.admits(size * CONCURRENT_WRITES):
             return UNGUARDED
-        return self._turn(size)
+        return self._holding_slot(size)
 
     def prepare_copy(self, size: int) -> bool:
-        """Return whether pruning may copy `size` bytes, and give it the reserve file's space if it needs that now."""
+        """Free the reserve file's space if it is needed. Then return whether pruning may copy `size` bytes."""
         try:
             self._volume.release_reserve_if_needed()
         except OSError as error:
@@ -92,7 +96,8 @@ class DiskGuard:
         return self.measure().can_copy(size)
 
     @asynccontextmanager
-    async def _turn(self, size: int) -> AsyncIterator[None]:
+    async def _holding_slot(self, size: int) -> AsyncIterator[None]:
+        """Wait for a slot and hold it during the block. Raise `DiskFull` on a timeout, or if the space runs out."""
         deadline = self._runtime.monotonic() + TURN_SECONDS
         while (descriptor := self._lock_slot(size)) is None:
             if self._runtime.monotonic() >= deadline:
@@ -106,7 +111,7 @@ class DiskGuard:
             os.close(descriptor)
 
     def _lock_slot(self, size: int) -> int | None:
-        """Lock one of as many files as writes of this size fit. Return its descriptor, or None if all are locked."""
+        """Lock the first free slot that a write of this size may take. Return its descriptor, or None."""
         for slot in range(1, CONCURRENT_WRITES):
             if not self._space.admits(size * slot):
                 break

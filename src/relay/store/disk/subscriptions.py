@@ -19,23 +19,30 @@ from relay.store.disk.guard import DiskGuard
 
 
 def needs_space(disk: DiskGuard | None, patterns: Collection[str]) -> bool:
-    """Return whether `subscribing` has anything to check."""
+    """Return whether the disk is guarded and any of the event type patterns selects operational events."""
     return disk is not None and any(pattern.startswith("relay.") for pattern in patterns)
 
 
 @asynccontextmanager
 async def subscribing(disk: DiskGuard | None, connection: Connection, patterns: Collection[str]) -> AsyncIterator[None]:
-    """Reserve space for the backlog's events after the block subscribes to `patterns`, or raise `DiskFull`."""
+    """Wrap a block that subscribes an endpoint to `patterns`.
+
+    Raise `DiskFull` if the backlog can then cause more operational events, and they do not fit. Otherwise, reserve
+    their space after the commit.
+    """
     if disk is None or not needs_space(disk, patterns):
         yield
         return
     space = disk.measure()
-    limit = space.free // DELIVERY_BYTES
+    limit = space.free // DELIVERY_BYTES  # More deliveries cannot fit, so the count can stop here.
+    # The query counts the pending deliveries, and adds the weight of each operational event that they can cause.
     count = partial(on(connection).fetch_value, "count_pending_for_disk", limit, OPERATIONAL_EVENT_WEIGHT)
     before = await count()
     yield
     after = await count()
-    if after > before and not replace(space, pending_deliveries=after).keeps_attempt_history:
+    # The backlog fits if it leaves enough space to record the attempts and their responses.
+    fits = replace(space, pending_deliveries=after).keeps_attempt_history
+    if after > before and not fits:
         raise DiskFull("the database's disk has no space for the operational events that the backlog can cause")
 
     async def reserve() -> None:

@@ -12,9 +12,16 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class EventStatus:
-    """An event's delivery counts. `last_error` is that of one failed delivery.
+    """An event's delivery counts and its receipt's outcome.
 
-    `expected` counts all deliveries, and `received` those that got a 2xx response and still await an explicit ack.
+    Attributes:
+        expected: The number of all deliveries.
+        received: The number that got a 2xx response and still await an explicit ack.
+        last_error: The error of one of the failed deliveries.
+        reason: Set if the event matched no endpoint.
+        canceled: How many of the `acked` deliveries were canceled by a script, a user or a newer event.
+        replaced: How many of the `canceled` deliveries were replaced by a newer event.
+        had_cancellation: Whether anything other than a script canceled a delivery.
     """
 
     expected: int
@@ -25,7 +32,6 @@ class EventStatus:
     last_error: str | None
     reason: str | None
     outcome: str | None
-    # How many of the `acked` deliveries were canceled by a script, a user or a newer event. `replaced` counts the last.
     canceled: int
     replaced: int
     had_cancellation: bool = False

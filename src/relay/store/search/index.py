@@ -1,8 +1,8 @@
 """Build and read the word index, which says where a search should look first.
 
 A block holds the words of the events in a range of receipt IDs. Blocks are adjacent, and their ranges never change.
-They grow outward from the time at which indexing began, so existing events are indexed newest first. Only full blocks
-are added.
+They grow outward from the time at which indexing began, so existing events are indexed newest first. A block is added
+only when there are enough events to fill it: `BLOCK_EVENTS` events or `BLOCK_BYTES` of indexed payload.
 
 An erasure or deletion empties its blocks in the same transaction, and cancels their leases: see forget_words.sql. A
 search reads the events of an empty or missing block directly.
@@ -34,6 +34,7 @@ LEASE = timedelta(minutes=1)
 MILLISECOND = 1 << 80
 """The number of IDs in a millisecond. An ID's timestamp is followed by 80 other bits."""
 
+# The limits of one lookup in the index: the blocks and bytes that it reads, and the words that it checks.
 _LOOKUP_BLOCKS = 2_000
 _LOOKUP_BYTES = 1024 * 1024
 _LOOKUP_WORDS = 8
@@ -52,7 +53,10 @@ class IdRange(NamedTuple):
 
 
 def millisecond_of(receipt: UUID) -> IdRange:
-    """Return the range around an ID. Ranges end on milliseconds, so that no cursor holds another tenant's ID."""
+    """Return the range of all IDs in the receipt's millisecond.
+
+    Blocks start and end on whole milliseconds. A search cursor that holds a boundary thus reveals no other tenant's ID.
+    """
     first = receipt.int - receipt.int % MILLISECOND
     return IdRange(UUID(int=first), UUID(int=first + MILLISECOND))
 
@@ -67,13 +71,13 @@ class Lease(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class WordIndex:
-    """Builds blocks. Several processes can do so at once."""
+    """The builder of blocks: `claim` one, `read` its events and `save` its words. Processes can build concurrently."""
 
     database: Database
     block_events: int = BLOCK_EVENTS
 
     async def claim(self, now: datetime) -> Lease | None:
-        """Lease a block that is due, or else a new one. Return None if there is neither. Raise `StoreBusy`."""
+        """Lease a block that needs building, or else a new one. Return None if there is none. May raise `StoreBusy`."""
         if self.database.is_disk_full:
             return None
         async with self.database.transaction() as connection:
@@ -84,13 +88,17 @@ class WordIndex:
 
     async def _add_block(self, connection: Connection, now: datetime) -> bool:
         """Add an empty block above the indexed range, or else below it. Return whether one was added."""
-        sql, size = on(connection), (self.block_events, BLOCK_BYTES, INDEXED_BYTES)
-        settled = ids.first_at(min(now, await sql.fetch_value("oldest_append_start") or now) - SETTLE)
+        sql = on(connection)
+        block_limits = (self.block_events, BLOCK_BYTES, INDEXED_BYTES)
+        oldest_append_start = await sql.fetch_value("oldest_append_start") or now
+        settled = ids.first_at(min(now, oldest_append_start) - SETTLE)
         (indexed,) = await sql.fetch("indexed_range")
+        # An empty index starts at `settled`.
         bottom, top = indexed["first_id"] or settled, indexed["end_id"] or settled
-        if last := await sql.fetch_value("fill_block_upward", top, settled, *size):
+        # Each query returns the receipt that fills a block, or None if there are too few events.
+        if last := await sql.fetch_value("fill_block_upward", top, settled, *block_limits):
             block = IdRange(top, millisecond_of(last).end)
-        elif last := await sql.fetch_value("fill_block_downward", bottom, *size):
+        elif last := await sql.fetch_value("fill_block_downward", bottom, *block_limits):
             block = IdRange(millisecond_of(last).first, bottom)
         else:
             return False
@@ -102,14 +110,19 @@ class WordIndex:
         return True
 
     async def read(self, lease: Lease) -> BlockWords:
-        words, block = BlockWords(), IdRange(lease.first_id, lease.end_id)
+        """Collect the words of a leased block's events, in batches from the newest to the oldest."""
+        words = BlockWords()
+        unread = IdRange(lease.first_id, lease.end_id)
         while True:
-            rows = await self.database.fetch("read_search_block", block.days(), *block, 2 * BLOCK_BYTES, INDEXED_BYTES)
+            rows = await self.database.fetch(
+                "read_search_block", unread.days(), *unread, 2 * BLOCK_BYTES, INDEXED_BYTES
+            )
             for _, organization, tenant, event_id, content_type, payload, _ in rows:
                 await words.add(organization, tenant, readable(event_id, content_type, payload))
+            # `is_last` marks the row that reached the batch's byte limit, so older events may remain.
             if not rows or not rows[-1]["is_last"]:
                 return words
-            block = block._replace(end=rows[-1]["receipt_id"])
+            unread = unread._replace(end=rows[-1]["receipt_id"])
 
     async def save(self, lease: Lease, words: BlockWords) -> None:
         """Store a block's words, unless an erasure or another process has ended the lease."""
@@ -121,7 +134,10 @@ class WordIndex:
 
 
 def is_late(receipt: UUID, committed_at: datetime) -> bool:
-    """Return whether a build of an event's block may have missed it. The margin is for differences between clocks."""
+    """Return whether an event committed so late that its block may have been built without it.
+
+    The threshold is only half of `SETTLE`, to allow for differences between clocks.
+    """
     return receipt < ids.first_at(committed_at - SETTLE / 2)
 
 
@@ -133,12 +149,15 @@ async def likely_ranges(
     max_blocks: int = _LOOKUP_BLOCKS,
     max_bytes: int = _LOOKUP_BYTES,
 ) -> tuple[list[IdRange], UUID]:
-    """Return the ranges in which the owner's events may have all the words, newest first, and the lowest ID covered.
+    """Return the ranges in which the owner's events may have all the words, newest first.
+
+    Also return the lowest ID that the lookup covered. It is above `within.first` if the lookup stopped at a limit.
 
     `owner` is an organization and one of its tenants, only an organization, or empty for all tenants.
     """
     # The inner sort makes the choice among words of equal length repeatable.
     longest = sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]
+    # A block stores its words' hashes in buckets. Only the buckets of these words are read.
     buckets, hashes = zip(*map(hash_word, longest), strict=True)
     key = owner_key(owner[-1]) if owner else None
     is_tenant = len(owner) > 1
@@ -152,7 +171,9 @@ async def likely_ranges(
     for first_id, end_id, span, entries, _ in blocks:
         if entries is None:  # The block is not built, so it may have any word.
             continue
-        has_all_words = entries and all(map(partial(has_word, span), entries, hashes))
+        # `entries` has one bucket per word, or is empty if the owner has no events in the block.
+        # `span` selects the owner's tenants among those of the block.
+        has_all_words = bool(entries) and all(map(partial(has_word, span), entries, hashes))
         if not has_all_words:
             ranges.append(IdRange(max(end_id, floor), end))
             end = first_id

@@ -11,25 +11,25 @@ class Loop(StrEnum):
     """The supervised background loops."""
 
     CLAIMER = "claimer"
-    WAKEUPS = "wakeups"
+    WAKEUPS = "wakeups"  # Listens for notifications of new work.
     RECORDER = "recorder"
     REAPER = "reaper"
-    RECONCILER = "reconciler"
-    REPLAYER = "replayer"
+    RECONCILER = "reconciler"  # Resends deliveries whose explicit ack is overdue.
+    REPLAYER = "replayer"  # Runs background jobs, such as replays and recoveries.
     PRUNER = "pruner"
     ERASER = "eraser"
-    MAINTAINER = "maintainer"
+    MAINTAINER = "maintainer"  # Maintains table partitions.
     HEARTBEAT = "heartbeat"
-    REPORTER = "reporter"
-    PUBLISHER = "publisher"
+    REPORTER = "reporter"  # Collects the queue's metrics.
+    PUBLISHER = "publisher"  # Publishes the IDs of due deliveries to the broker.
     SWEEP = "sweep"
-    TALLY = "tally"
-    CONDENSER = "condenser"
-    EXPIRER = "expirer"
-    SEQUENCER = "sequencer"
+    TALLY = "tally"  # Saves the buffered statistics.
+    CONDENSER = "condenser"  # Rolls up health statistics.
+    EXPIRER = "expirer"  # Applies the time limits of endpoints and deliveries.
+    SEQUENCER = "sequencer"  # Releases each ordering key's next delivery.
     NOTIFIER = "notifier"
-    POLLER = "poller"
-    INDEXER = "indexer"
+    POLLER = "poller"  # Checks which of the other loops have work.
+    INDEXER = "indexer"  # Builds the search index.
 
 
 class Process(StrEnum):
