@@ -156,11 +156,11 @@ class ApiClient:
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
-        lines = []
+        raw_headers = []
         for name, value in headers.items():
-            lines.append((name.encode(), value if isinstance(value, bytes) else value.encode()))
+            raw_headers.append((name.encode(), value if isinstance(value, bytes) else value.encode()))
         with self._network_errors():
-            return self._require_success(self.http.request(method, path, content=content, headers=lines))
+            return self._require_success(self.http.request(method, path, content=content, headers=raw_headers))
 
     def download(self, path: str, query: Mapping[str, str | None]) -> Iterator[bytes]:
         """Yield a response's body as it arrives. Raise `CommandFailed` if the request fails or the body ends early."""
@@ -189,8 +189,10 @@ class ApiClient:
             raise NoResponse(f"{self._server} did not respond ({_cause(error)}). {hint}") from error
 
     def _require_success(self, response: httpx.Response) -> httpx.Response:
+        """Return the response if it is a success that came from Relay. Otherwise, raise `ApiError`."""
         if response.request.method == "DELETE" and response.status_code == httpx.codes.NO_CONTENT:
-            # There is no body to recognize. Unlike a catch-all server, Relay rejects an unknown path.
+            # A 204 has no body that shows that it came from Relay. So request a path that does not exist: Relay rejects
+            # it, unlike a server that accepts every request.
             if self.http.get(PROBE_PATH).is_error:
                 return response
         elif response.is_success and is_relays_success(response):

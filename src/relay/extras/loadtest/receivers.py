@@ -41,7 +41,10 @@ class ReceiverBehavior:
             raise ValueError("At least one endpoint must be reachable")
 
     def in_sink(self) -> Behavior:
-        """Return the behavior of the endpoints that accept connections. A delivery arrives with its first 200."""
+        """Return the settings of the sink, the server that plays the endpoints that accept connections.
+
+        A delivery counts as arrived when it first gets a 200.
+        """
         return Behavior(
             fail=self.failing,
             throttle=self.throttled.share,
@@ -53,7 +56,7 @@ class ReceiverBehavior:
 
     def is_dead(self, index: int) -> bool:
         """Return whether the endpoint at this index refuses connections. The first endpoint never does."""
-        # Spread the dead endpoints evenly.
+        # Spread the dead endpoints evenly: with a fraction of 0.25, every fourth one is dead.
         return int((index + 1) * self.dead) > int(index * self.dead)
 
     def describe(self) -> str:

@@ -103,7 +103,10 @@ class Mailer:
         await self._log_in(client)
 
     async def _log_in(self, client: aiosmtplib.SMTP) -> None:
-        """Try each method that the server offers. `SMTP.login` would lose a refusal after which the server hangs up."""
+        """Try each login method that the server offers.
+
+        If the server rejects a login and then hangs up, `SMTP.login` would report only the lost connection.
+        """
         if client.is_ehlo_or_helo_needed:
             await client.ehlo()
         methods = {"cram-md5": client.auth_crammd5, "plain": client.auth_plain, "login": client.auth_login}

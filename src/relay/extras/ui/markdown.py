@@ -16,6 +16,7 @@ MAX_CHARACTERS = 4_000
 SUMMARY_CHARACTERS = 400
 
 _CHARACTERS_PER_CELL = 4
+"""Tables may have one cell for this many characters of the length limit."""
 
 
 class _Parser(MarkdownIt):
@@ -48,8 +49,8 @@ def to_html(text: str, limit: int = MAX_CHARACTERS) -> Markup:
 
 def summary(text: str) -> str:
     """Return the first paragraph or heading as plain text."""
-    first = next((token.children for token in _parse(text, SUMMARY_CHARACTERS) if token.children), [])
-    return "".join(" " if token.type.endswith("break") else token.content for token in first)
+    first_block = next((token.children for token in _parse(text, SUMMARY_CHARACTERS) if token.children), [])
+    return "".join(" " if token.type.endswith("break") else token.content for token in first_block)
 
 
 def _parse(text: str, limit: int) -> list[Token]:

@@ -90,7 +90,7 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
     if streams.json:
         streams.document(sources)
     elif sources:
-        print_sources(streams, sources, _review(relay, sources))
+        print_sources(streams, sources, _review_setups(relay, sources))
         for source in sources:
             streams.warn(*source.get("warnings", ()))
     else:
@@ -104,9 +104,9 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
     """Show a source, its endpoints' health, and a vendor's URL, last event, last rejection and remaining steps."""
     source = find_resource(relay, "source", id_or_name)
     if streams.json:
-        _print(streams, relay, source)
+        _show_source(streams, relay, source)
         return
-    setup = _review(relay, [source]).get(source["id"])
+    setup = _review_setups(relay, [source]).get(source["id"])
     print_source(
         streams, source, setup, _read_endpoints(relay, source, setup), has_rejections=_has_rejections(relay, source)
     )
@@ -114,12 +114,12 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
 
 
 def _read_endpoints(relay: ApiClient, source: SourceShown, setup: Setup | None) -> list[EndpointRow]:
-    """Return the endpoints that a source feeds, unhealthy ones first. The first ones also have their backlog."""
+    """Return the endpoints that a source feeds, unhealthy ones first. Only the first rows have their backlog."""
     endpoints: list[EndpointShown] = []
     if source.get("endpoints"):  # Earlier releases list no `endpoints`, and reject the filter.
         endpoints.extend(relay.pages("/v1/endpoints", {"source": source["name"]}))
-    if setup:
-        endpoints.extend(cast("list[EndpointShown]", setup.subscribers))  # The domain takes any mapping.
+    if setup:  # Add the endpoints whose subscriptions match this vendor's events.
+        endpoints.extend(cast("list[EndpointShown]", setup.subscribers))  # `Setup` types them as plain mappings.
     by_id = {endpoint["id"]: endpoint for endpoint in endpoints}
     endpoints = sorted(by_id.values(), key=lambda endpoint: (is_healthy(endpoint), endpoint["name"]))
     rows = [_with_backlog(relay, endpoint) for endpoint in endpoints[:MAX_ENDPOINT_ROWS]]
@@ -142,7 +142,7 @@ def _has_rejections(relay: ApiClient, source: SourceShown) -> bool:
     return bool(page and page["data"])
 
 
-def _review(relay: ApiClient, sources: Sequence[SourceShown]) -> dict[str, Setup]:
+def _review_setups(relay: ApiClient, sources: Sequence[SourceShown]) -> dict[str, Setup]:
     """Return the state of each vendor source's setup, by the source's ID."""
     vendors = [source for source in sources if source.get("provider") in PROVIDERS]
     if not vendors:
@@ -151,13 +151,12 @@ def _review(relay: ApiClient, sources: Sequence[SourceShown]) -> dict[str, Setup
     return {source["id"]: review_setup(source, endpoints, datetime.now(UTC)) for source in vendors}
 
 
-def _print(streams: Streams, relay: ApiClient, source: SourceShown) -> None:
+def _show_source(streams: Streams, relay: ApiClient, source: SourceShown) -> None:
     if streams.json:
         streams.document(source)
     else:
-        print_source(
-            streams, source, _review(relay, [source]).get(source["id"]), has_rejections=_has_rejections(relay, source)
-        )
+        setup = _review_setups(relay, [source]).get(source["id"])
+        print_source(streams, source, setup, has_rejections=_has_rejections(relay, source))
     streams.warn(*source.get("warnings", ()))
 
 
@@ -215,6 +214,7 @@ def create(
     if provider == "hmac" and not given["hmac_header"]:
         raise click.UsageError("--hmac-header: Name the header that holds the signature, such as X-Signature.")
     settings = read_settings()
+    # With --forward-to, the request names the tenant in its header. Otherwise, it does so in the body.
     body = {
         "name": name,
         "provider": provider,
@@ -235,7 +235,7 @@ def create(
     streams.mark_done(f"source {created['id']} was created (run `{suggest('sources', action, name)}` to {purpose})")
     endpoint = None if streams.json else created.pop("endpoint", None)
     with connect(settings) as relay:
-        _print(streams, relay, created)
+        _show_source(streams, relay, created)
     if endpoint:
         _print_verification(streams, endpoint)
     elif not streams.json:
@@ -244,7 +244,7 @@ def create(
 
 def _print_verification(streams: Streams, endpoint: SourceEndpoint) -> None:
     """Tell the user how the new handler should verify Relay's requests."""
-    conflicts = endpoint.get("conflicts")
+    conflicts = endpoint.get("conflicts")  # The problems that signing as the vendor causes with this source.
     if conflicts and not endpoint["sign_as_vendor"]:
         streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
         streams.line(printable(f"With the vendor's signature, {', and '.join(conflicts)}."))
@@ -325,14 +325,15 @@ def update(  # noqa: PLR0913 - one argument per option
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
     source = find_resource(relay, "source", id_or_name)
-    # A takeover sets your own secret on a source whose options a customer chose. Do not carry over its `hmac`.
+    # Merge the given `hmac` options into the stored ones, except in a takeover. A takeover sets your own secret on a
+    # source whose options a customer chose.
     is_takeover = "secret" in body and source.get("takeover_requires")
     if "hmac" in body and not is_takeover:
         body["hmac"] = (source.get("hmac") or {}) | body["hmac"]
     changed: SourceChanged = relay.call("PATCH", f"{PATH}/{source['id']}", body=body)
     streams.mark_done("the source was changed")
     endpoint = None if streams.json else changed.pop("endpoint", None)
-    _print(streams, relay, changed)
+    _show_source(streams, relay, changed)
     if endpoint:
         _print_verification(streams, endpoint)
         move = suggest("endpoints", "update", "NAME", "--url", "URL")

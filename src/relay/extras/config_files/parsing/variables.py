@@ -24,7 +24,8 @@ from relay.transports.registry import CREDENTIALS
 _REFERENCE = re.compile(r"\$\$\{|\$\{(?:(?P<name>[A-Za-z_][A-Za-z0-9_]*)(?P<optional>:-\*\*\*)?\})?")
 # `$NAME`, which is probably a mistake.
 _WITHOUT_BRACES = re.compile(r"(?<![\w$])\$([A-Za-z_][A-Za-z0-9_]*)")
-_MASK = re.compile(r"(?<!\$)\*\*\*")  # After a `$`, a reference would read as an escape.
+# A `***` that can be replaced with a reference. One that follows a `$` cannot, because `$${` is the escape.
+_MASK = re.compile(r"(?<!\$)\*\*\*")
 _URL_FIELDS = (("url",), ("forward_to",), ("oauth2", "token_url"))
 _CREDENTIAL_FIELDS = ("url", "forward_to", "secret", "headers", "oauth2", "tls", *CREDENTIALS)
 
@@ -65,11 +66,15 @@ def _map_masks(config: object, convert: Callable[[Path], str]) -> object:
     """
 
     def in_text(text: str, path: Path) -> str:
-        is_variable = path[2:4] == ("transformation", "variables")
-        if path[0] not in ("endpoints", "sources") or not (is_variable or path[2] in _CREDENTIAL_FIELDS):
+        if path[0] not in ("endpoints", "sources"):
             return text
-        if path[2:] in _URL_FIELDS and text.endswith(f"/{MASK}"):
-            # The variable holds the whole rest of the URL, so it must not have the name of one that holds a token.
+        field_path = path[2:]  # The keys after the section and the entry's name.
+        is_script_variable = field_path[:2] == ("transformation", "variables")
+        if not (is_script_variable or field_path[0] in _CREDENTIAL_FIELDS):
+            return text
+        if field_path in _URL_FIELDS and text.endswith(f"/{MASK}"):
+            # This mask hides the whole rest of the URL. End its variable's name in `_PATH`, to tell it apart from a
+            # variable that holds only a token.
             path = (*path, "path")
         paths = (path if number == 1 else (*path, str(number)) for number in count(1))
         return _MASK.sub(lambda _: convert(next(paths)), text)
@@ -85,7 +90,7 @@ class Variables:
         self._references: dict[str, str] = {}  # The `${NAME}` that each value came from.
         self._paths: set[Path] = set()  # The fields that use a variable, and their ancestors.
         self._parsed: set[Path] = set()  # The fields whose expanded text became another type.
-        self._unset: dict[Path, list[str]] = {}
+        self._unset: dict[Path, list[str]] = {}  # The optional variables without a value, by entry.
         self.warnings: list[str] = []
 
     def expand(self, document: Document) -> Document:
@@ -100,7 +105,8 @@ class Variables:
             return self._convert(result, text, path) if path in self._paths else result
 
         expanded = {key: _map_text(section, (key,), expand_text) for key, section in document.value.items()}
-        # A URL's path often equals an entry's name. The name is no secret, and messages need it.
+        # Do not redact a value that equals an entry's name, as a URL's path often does. The name is no secret, and
+        # messages need it.
         for section in document.value.values():
             if isinstance(section, dict):
                 for name in section:
@@ -113,7 +119,10 @@ class Variables:
         # A source's `forward_to` becomes the URL of an endpoint with the same name.
         if is_endpoint_url and self.are_used_in(("sources", path[1], "forward_to")):
             return True
-        return path in self._paths or any(path[:end] in self._parsed for end in range(len(path)))
+        if path in self._paths:
+            return True
+        # One variable can supply a whole list or object, and with it all the values inside.
+        return any(path[:end] in self._parsed for end in range(len(path)))
 
     def unset_in(self, entry: Path) -> list[str]:
         """Return the optional variables without a value in an entry, such as `("endpoints", "ledger")`."""
@@ -122,12 +131,13 @@ class Variables:
     def redact(self, message: str) -> str:
         """Replace each variable's value with its reference, unless it is only part of a word."""
         for value in sorted(self._references, key=len, reverse=True):
-            forms = "|".join(map(re.escape, (value, ascii(value)[1:-1])))
+            escaped = ascii(value)[1:-1]  # The value as a Python literal, without the quotes.
+            forms = "|".join(map(re.escape, (value, escaped)))
             message = re.sub(rf"(?i)(?<![a-z0-9])(?:{forms})(?![a-z0-9])", self._references[value], message)
         return message
 
     def _convert(self, text: str, template: str, path: Path) -> object:
-        """Return expanded text as the type that its field needs."""
+        """Return the expanded `text` as the type that its field needs. `template` is the text before expansion."""
         value = load_value(text)
         if isinstance(value, str):
             return text
@@ -142,6 +152,7 @@ class Variables:
         if not types or "string" in types:
             return text
         self._parsed.add(path)
+        # Each string inside the parsed value may be a secret, so `redact` replaces it with the first reference.
         reference = next(match[0] for match in _REFERENCE.finditer(template) if match["name"])
 
         def remember(part: str, _path: Path) -> None:

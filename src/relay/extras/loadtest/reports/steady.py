@@ -42,23 +42,24 @@ def text(steady: SteadyResult) -> str:
 
 def _describe_load(load: LoadSpec) -> str:
     sizes = " and ".join(f"{size:,}" for size in load.sizes)
-    to = (
+    targets = (
         f"{load.endpoints_per_event} of {load.endpoints} endpoints round-robin"
-        if load.types
+        if load.types  # The events have several types, which go to different endpoints.
         else count_of(load.endpoints, "endpoint")
     )
     arrivals = "" if load.arrivals == "constant" else f" ({load.arrivals})"
     return (
-        f"{load.rate:,.0f} events/s{arrivals} of {sizes} bytes for {load.seconds:.0f} s to {to},"
+        f"{load.rate:,.0f} events/s{arrivals} of {sizes} bytes for {load.seconds:.0f} s to {targets},"
         f" authentication: {load.auth or 'anonymous'}, gateways: {load.gateways}, dispatchers: {load.dispatchers}"
     )
 
 
 def _receivers(steady: SteadyResult) -> list[str]:
+    """Return the lines about simulated endpoint failures, if the run had any."""
     description = steady.load.receivers.describe()
     if not description:
         return []
-    counted = ", ".join(f"{number:,} {what}" for what, number in steady.refusals.items())
+    counted = ", ".join(f"{number:,} {outcome}" for outcome, number in steady.refusals.items())
     return [
         f"receivers: {description}",
         f"requests: {counted}; deliveries pending for unreachable endpoints: {steady.undeliverable:,}",
@@ -74,10 +75,10 @@ def _backlog_and_memory(steady: SteadyResult) -> list[str]:
         lines.append(
             f"after each quarter of the run: backlog {backlog}; requests awaiting a response {unanswered} ({flat})"
         )
-    for name, mib in steady.memory.items():
+    for process, mib in steady.memory.items():
         growth = f", {mib.slope_per_minute:+.2f} MiB per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
         lines.append(
-            f"{name} memory: {mib.start:.1f} MiB before, {mib.middle:.1f} halfway, {mib.end:.1f} at the end{growth}"
+            f"{process} memory: {mib.start:.1f} MiB before, {mib.middle:.1f} halfway, {mib.end:.1f} at the end{growth}"
         )
     return lines
 

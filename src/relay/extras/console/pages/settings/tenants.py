@@ -1,6 +1,9 @@
 """The pages that list and change tenants.
 
 An operator sees all tenants, and an organization sees its customers.
+
+`visit.own_client` acts in the key's own tenant, even on a customer's page. `SETTINGS` has the declarations of a
+tenant's settings, from which most of its form is generated.
 """
 
 from __future__ import annotations
@@ -68,6 +71,7 @@ async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) ->
 
 
 async def save_tenant(visit: PageVisit) -> Response:
+    """Save the fields whose submitted text differs from the stored value."""
     tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     stored = _form_values(tenant)
     submitted = {name: visit.form.text(name) for name in stored if visit.form.has(name)}
@@ -90,6 +94,7 @@ def _list_url(visit: PageVisit) -> str:
 
 
 def _permissions(visit: PageVisit) -> dict[str, bool]:
+    """Return the templates' flags. `may_switch` means that the visitor can open other tenants."""
     is_organization = visit.own_client.caller.is_organization
     may_switch = visit.is_operator or is_organization
     return {
@@ -101,7 +106,7 @@ def _permissions(visit: PageVisit) -> dict[str, bool]:
 
 
 class _Control(NamedTuple):
-    """A declared setting's part of the form. It is a menu if it has `choices`, given as (value, label)."""
+    """The form input for one of the `SETTINGS`. It is a menu if it has `choices`, given as (value, label)."""
 
     name: str
     section: str
@@ -112,7 +117,7 @@ class _Control(NamedTuple):
 
 def _applies_to(setting: Setting, kind: TenantKind) -> bool:
     if setting.name == "operational_events":
-        return kind is TenantKind.STANDARD
+        return kind is TenantKind.STANDARD  # Organizations always have these events, and get their customers' too.
     return kind is TenantKind.ORGANIZATION or not setting.organization_only
 
 
@@ -155,13 +160,15 @@ def parse_field(name: str, text: str) -> object:
             raise invalid_field(name, "Enter a number and a unit, such as 30 days.")
         return int(seconds) if seconds.is_integer() else seconds
     try:
-        return json.loads(text or ("{}" if name == "metadata" else "null"))
+        empty_json = "{}" if name == "metadata" else "null"
+        return json.loads(text or empty_json)
     except (ValueError, RecursionError):
         is_number = name in SETTINGS and not SETTINGS[name].choices
         raise invalid_field(name, "Enter a number." if is_number else "Enter valid JSON.") from None
 
 
 async def save_branding(visit: PageVisit) -> Response:
+    """Save the portal's settings. Their inputs have the prefix `portal_`."""
     portal: dict[str, object] = {name: visit.form.text(f"portal_{name}") or None for name in _BRANDING}
     portal["frame_ancestors"] = visit.form.text("portal_frame_ancestors").split()
     portal["transports"] = visit.form.text("portal_transports").replace(",", " ").split()
@@ -209,9 +216,9 @@ async def remove_tenant(visit: PageVisit) -> Response:
         await tenants.remove_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, ()))
-    return visit.redirect_with_notice(
-        tenant_url(_list_url(visit), ALL_TENANTS if visit.caller.home else None), "tenant_removed"
-    )
+    # `home` is set while the visitor acts in another tenant. That may be the removed one, so switch away from it.
+    next_tenant = ALL_TENANTS if visit.caller.home else None
+    return visit.redirect_with_notice(tenant_url(_list_url(visit), next_tenant), "tenant_removed")
 
 
 async def switch_tenant(visit: PageVisit) -> Response:

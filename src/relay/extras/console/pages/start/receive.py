@@ -1,5 +1,8 @@
 """The setup of a vendor: its source, its secret and its handlers.
 
+You choose a vendor (`show_vendors`) and name its source (`show_name`). One page then has the remaining steps
+(`show_steps`).
+
 Every form names its source in the URL, so the tenant's other sources and endpoints do not affect a step.
 """
 
@@ -47,6 +50,7 @@ NEW_SOURCE_AGE = timedelta(days=1)
 
 
 def _page(visit: PageVisit, errors: Mapping[str, str] | None, **view: object) -> Response:
+    """Render any stage of the setup. `view` has the template's variables for that stage."""
     require_scope(visit.caller, Scope.ADMIN)
     return visit.page(
         "start/receive.html",
@@ -63,6 +67,7 @@ async def show_vendors(visit: PageVisit, errors: Mapping[str, str] | None = None
 
 
 async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -> Response:
+    """Show the form for a new source's name and options."""
     provider = _chosen_provider(visit)
     if visit.visitor.is_anonymous:
         return await show_vendors(visit, errors)
@@ -100,7 +105,11 @@ async def show_steps(
     is_adding: bool = False,
     secret: str | None = None,
 ) -> Response:
-    """Show a source's steps. `secret` is the signing secret of a handler that was just created."""
+    """Show a source's steps. The last one is the form for a new handler, or else the first handler's result.
+
+    `is_adding` shows the form even if the source has a handler. `secret` is the signing secret of a handler that was
+    just created.
+    """
     handlers = await list_handlers(visit.client, source.name)
     is_adding = is_adding or not handlers
     return _page(
@@ -120,6 +129,7 @@ async def show_steps(
 
 
 async def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bool) -> Mapping[str, object]:
+    """Return the values of the form for a new handler: the submitted ones, or else the defaults."""
     if visit.form.has("url"):
         timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
         return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
@@ -141,10 +151,12 @@ async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
     source_id, base = visit.path_id(ids.SOURCE), base_url(visit.request.scope)
     try:
         change = parse_body(SourceChange, {"secret": visit.form.text("secret")})
-        changed = await sources.change_source(visit.client, source_id, change, base, visit.form.text("seen"))
+        secret_version = visit.form.text("seen")  # The version at the time that the form was rendered.
+        changed = await sources.change_source(visit.client, source_id, change, base, secret_version)
     except ProblemError as rejection:
         return await show_steps(visit, source, form_errors(rejection, ("secret",)))
     if await list_handlers(visit.client, source.name):
+        # Requests that failed verification may pass with the new secret.
         await retry_rejections(visit.client, source_id, None, base)
     return await _continue_setup(visit, changed)
 
@@ -160,19 +172,24 @@ async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
             visit.client, source_id, base, url=form.text("url"), name=form.text("name") or None, since=since
         )
     except ProblemError as rejection:
+        # The empty name stands for an error of the whole form.
         errors = {name if name in ("url", "name") else "": text for name, text in errors_by_field(rejection).items()}
         return await show_steps(visit, source, errors, is_adding=True)
-    return await show_steps(visit, source, secret=None if has_vendors_secret(created) else created.secret)
+    # The handler's secret may be a copy of the vendor's, which no page shows.
+    shown_secret = None if has_vendors_secret(created) else created.secret
+    return await show_steps(visit, source, secret=shown_secret)
 
 
 async def watch_setup(visit: PageVisit) -> Response:
+    """Send live updates of the first handler's result."""
+
     async def load() -> Result | None:
         source, _ = await current_vendor(visit)
         handlers = await list_handlers(visit.client, source.name)
         return await load_result(visit, handlers[0].id, source) if handlers else None
 
     require_scope(visit.caller, Scope.ADMIN)
-    await current_vendor(visit)
+    await current_vendor(visit)  # Reject an unknown source before the updates start.
     return watch_result(visit, load)
 
 

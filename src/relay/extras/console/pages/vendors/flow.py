@@ -21,7 +21,7 @@ from relay.services.sources.models import SourceShown
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")
 _WARNED = wording.Status("Has warnings", "warn")
-_COLORS = 8
+_COLOR_COUNT = 8
 _TONES = ("bad", "warn", "wait", "good")
 
 
@@ -88,13 +88,14 @@ async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit:
             backlog = backlogs.get(endpoint.id)
             if backlog is not None:  # An endpoint that was just deleted has no backlog.
                 rows.append(_row(endpoint, source, flow, backlog.pending, backlog.dead))
-        views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLORS))
+        views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLOR_COUNT))
     return sorted(views, key=_urgency)
 
 
 def _types(endpoint: EndpointShown, source: SourceShown) -> list[str]:
-    """Return the endpoint's patterns that concern the source, or all of them if none does."""
-    return [*filter(producer_of(source).can_send, endpoint.event_types)] or endpoint.event_types
+    """Return the endpoint's type patterns that the source can send, or all of them if it can send none."""
+    sendable = list(filter(producer_of(source).can_send, endpoint.event_types))
+    return sendable or endpoint.event_types
 
 
 def _row(endpoint: EndpointShown, source: SourceShown, flow: FanOut, pending: int, dead: int) -> FlowRow:

@@ -117,6 +117,7 @@ async def list_attempted_endpoints(request: Request) -> HttpResponse:
     message = await find_message(client, request)
     selection = Selection(page.fetch_limit, is_ascending=page.ascending)
     if page.start is not None:
+        # An ID that was imported from Svix may not decode, and then needs a lookup.
         start = ids.decode(ids.ENDPOINT, page.start) or (await find_required(client, page.start)).id
         selection = replace(selection, low=start) if page.ascending else replace(selection, high=start)
     results = await messages.list_attempted_endpoints(client, message.id, selection)
@@ -164,7 +165,7 @@ async def resend(request: Request) -> HttpResponse:
 async def _list_attempts(client: Client, request: Request, query: _AttemptQuery, wanted: AttemptFilter) -> HttpResponse:
     listing = Listing.of(request, query, ids.ATTEMPT)
     found: Page[Attempt, UUID] = Page((), None)
-    if query.status in (None, Status.SUCCESS, Status.FAIL):
+    if query.status in (None, Status.SUCCESS, Status.FAIL):  # No attempt has any other status.
         is_success = None if query.status is None else query.status is Status.SUCCESS
         wanted = replace(wanted, is_success=is_success, status_class=query.status_code_class)
         found = await messages.list_attempts(client, listing.selection, wanted)
@@ -202,7 +203,7 @@ def _attempted_message_out(message: Message) -> dict[str, Any]:
 def _response(attempt: Attempt, *, with_content: bool) -> str:
     """Return the text of the endpoint's response, or a placeholder without `with_content`.
 
-    Neither an unsent attempt nor a timeout has a status code, so the placeholder says if the attempt was not sent.
+    The placeholder marks an attempt that was not sent. Without a status code, it would otherwise look like a timeout.
     """
     text = attempt.response or ""
     if with_content:
@@ -226,6 +227,6 @@ def _attempt_out(attempt: Attempt, endpoint: Endpoint | None, *, with_content: b
         "responseStatusCode": attempt.status_code or 0,
         "responseDurationMs": round(attempt.total_ms or 0),
         **_outcome(attempt.is_success),
-        "triggerType": int(attempt.is_manual),
+        "triggerType": int(attempt.is_manual),  # In Svix, 0 is scheduled and 1 is manual.
         "timestamp": id_time(attempt.id),
     }
