@@ -271,8 +271,8 @@ def add_key(directory: Path) -> int:
     # A concurrent call may overwrite this new key. That loses no data, because the key has not been used yet.
     lines = "".join(f"{key.expose()}\n" for key in (new_key(), *existing))
     try:
-        owner = (directory / KEY_FILE).stat()
-        write_atomically(directory / KEY_FILE, lines, owner=(owner.st_uid, owner.st_gid))
+        file_stat = (directory / KEY_FILE).stat()
+        write_atomically(directory / KEY_FILE, lines, owner=(file_stat.st_uid, file_stat.st_gid))
     except OSError as error:
         raise CannotRun(
             f"Cannot replace {directory / KEY_FILE}: {error.strerror}. Run this command as the file's owner."

@@ -25,10 +25,13 @@ _EXTERNAL_TEXT = "Relay used this directory with DATABASE_URL. Delete this file 
 
 
 def protect_secrets(directory: Path, warn: Callable[[str], None]) -> None:
+    """Make the directory's key and secret files private to their owner."""
     if os.access(directory, os.R_OK | os.X_OK):
         named = [directory / name for name in (KEY_FILE, SECRETS_FILE, API_KEY_FILE)]
-        later = [path for path in directory.glob(f"{API_KEY_FILE}.*") if LATER_KEY_FILE.fullmatch(path.name)]
-        make_private([*named, *later, *directory.glob(PENDING_FILES)], warn)
+        # Further installations on the same volume have keys such as `api-key.2`.
+        numbered = [path for path in directory.glob(f"{API_KEY_FILE}.*") if LATER_KEY_FILE.fullmatch(path.name)]
+        pending = directory.glob(PENDING_FILES)  # Secrets that were saved before they became valid.
+        make_private([*named, *numbered, *pending], warn)
 
 
 def record_external_database(directory: Path, warn: Callable[[str], None]) -> None:
@@ -56,24 +59,28 @@ def forget_external_database(directory: Path) -> None:
 
 
 def check_not_external(directory: Path, initial_key: Secret | None) -> None:
-    """Raise `CannotRun` if the directory belongs to an installation whose database is elsewhere."""
+    """Raise `CannotRun` if the directory belongs to an installation whose database is elsewhere.
+
+    `initial_key` is RELAY_INITIAL_API_KEY. A stored API key that equals it is no evidence of another installation.
+    """
     try:
         has_database = bool(existing_replicas(directory))
         evidence = [directory / EXTERNAL_FILE] if (directory / EXTERNAL_FILE).exists() else []
         # Version 0.4.0 wrote no record. With an external database, it left only the API key that it generated.
         # If an encryption key is there too, the database was embedded instead, and someone has deleted it.
-        key = None if has_database or (directory / KEY_FILE).exists() else read_or_none(directory / API_KEY_FILE)
+        was_embedded = has_database or (directory / KEY_FILE).exists()
+        api_key = None if was_embedded else read_or_none(directory / API_KEY_FILE)
     except OSError as error:
         raise CannotRun(
             f"Cannot read {error.filename}: {error.strerror}. Run Relay as its owner, or first run "
             f"`chown -R {os.geteuid()} {directory}`."
         ) from error
-    if key and (initial_key is None or key.strip() != initial_key.expose()):
+    if api_key and (initial_key is None or api_key.strip() != initial_key.expose()):
         evidence.append(directory / API_KEY_FILE)
     if evidence:
-        other = "return to the older embedded database" if has_database else "create a new, empty installation"
+        alternative = "return to the older embedded database" if has_database else "create a new, empty installation"
         raise CannotRun(
             f"DATABASE_URL is empty or not set, but {directory} belongs to an installation whose database is "
-            f"elsewhere. Set DATABASE_URL again. To {other} instead, move {' and '.join(map(str, evidence))} "
+            f"elsewhere. Set DATABASE_URL again. To {alternative} instead, move {' and '.join(map(str, evidence))} "
             "out of that directory."
         )

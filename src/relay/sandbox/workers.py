@@ -40,7 +40,10 @@ ResponseT = TypeVar("ResponseT")
 
 
 class LimitExceeded(Exception):
-    """The request killed its worker by exceeding a limit. `is_crash` means a signal other than `LIMIT_SIGNAL`."""
+    """The request killed its worker by exceeding a limit.
+
+    `is_crash` means that the worker died of a signal such as SIGSEGV, not of the `LIMIT_SIGNAL` that enforces limits.
+    """
 
     def __init__(self, *, is_crash: bool = False) -> None:
         super().__init__()
@@ -83,7 +86,10 @@ class WorkerLimits:
 
 @dataclass(frozen=True)
 class Program(Generic[ResponseT]):
-    """The module that a worker runs. `log_loss` takes a description, and whether the lost request was a retry."""
+    """The module that a worker runs, and the decoder of its responses.
+
+    `log_loss` logs the unexpected loss of a worker. It takes a description, and whether the request was a retry.
+    """
 
     module: str
     decode: Callable[[bytes], ResponseT]
@@ -106,16 +112,21 @@ class Probation:
         return sender in self._remaining
 
     def record(self, sender: Hashable, *, add: bool) -> None:
-        """Record a request. With `add`, the sender enters the set or starts its count again."""
+        """Record a request. With `add`, the sender enters the set or starts its count again.
+
+        A full set drops the sender whose last request is the oldest.
+        """
         remaining = self._remaining.pop(sender, 0) - 1
-        if add or remaining > 0:
-            self._remaining[sender] = self._requests if add else remaining
+        if add:
+            self._remaining[sender] = self._requests
+        elif remaining > 0:
+            self._remaining[sender] = remaining
         if len(self._remaining) > self._capacity:
             del self._remaining[next(iter(self._remaining))]
 
 
 class Worker(Generic[ResponseT]):
-    """One worker process and its queue of requests."""
+    """One worker process and its queue of requests. With `has_spare`, a second process stands by to replace it."""
 
     def __init__(
         self, program: Program[ResponseT], limits: WorkerLimits, *, niceness: int = 0, has_spare: bool = False
@@ -130,7 +141,8 @@ class Worker(Generic[ResponseT]):
         self._spare: Process | None = None
 
     async def close(self) -> None:
-        async with self._lock.hold(""):
+        """Wait for a turn, and then stop the process and its spare."""
+        async with self._lock.hold(""):  # The lock takes turns by tenant, and this caller has none.
             await self._stop_process()
             self._process, self._spare = self._spare, None
             await self._stop_process()
@@ -200,14 +212,16 @@ class Worker(Generic[ResponseT]):
     async def _call_once(self, request: msgspec.Struct) -> ResponseT:
         if self._process is not None and _has_ended(self._process):
             # No request caused this exit. Do not write to the closed pipe.
-            raise _WorkerLost(f"exit code {await self._stop_process()}, between requests")
+            code = await self._stop_process()
+            raise _WorkerLost(f"exit code {code}, between requests")
         if self._process is None and self._spare is not None:
             self._process, self._spare = self._spare, None
             if _has_ended(self._process):
                 await self._stop_process()
         try:
-            process = self._process = self._process or await _start(self._program.module, self._niceness)
-            return self._program.decode(await _exchange(process, request))
+            if self._process is None:
+                self._process = await _start(self._program.module, self._niceness)
+            return self._program.decode(await _exchange(self._process, request))
         except (OSError, EOFError, UnicodeDecodeError, msgspec.DecodeError) as error:
             code = await self._stop_process()
             # A negative exit code is the signal that killed the process.
@@ -220,11 +234,13 @@ class Worker(Generic[ResponseT]):
             raise
 
     async def _stop_process(self) -> int | None:
+        """Stop the process and return its exit code, or None if there is no process."""
         process, self._process = self._process, None
         if process is None:
             return None
         if process.stdin is not None:
             process.stdin.close()
+        # A process that has closed its output is already exiting. Killing it could hide its exit code.
         if process.stdout is not None and not process.stdout.at_eof() and process.returncode is None:
             with suppress(ProcessLookupError):  # The worker has just exited.
                 process.kill()
@@ -243,7 +259,7 @@ async def _start(module: str, niceness: int) -> Process:
     environment = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ} | {"TZ": "UTC0"}
     environment |= allocator_environment()
     command = (sys.executable, "-m", module, str(niceness))
-    # A stop signal for the command's process group must not end a child that the drain still needs.
+    # A graceful shutdown still needs the worker. The new session hides it from stop signals to Relay's process group.
     return await asyncio.create_subprocess_exec(
         *command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment, start_new_session=True
     )

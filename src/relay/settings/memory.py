@@ -1,4 +1,4 @@
-"""Fit the HTTP pool to the memory limit. Only the default shrinks: a configured size applies, with a warning."""
+"""Shrink the HTTP pool's default size to fit the memory limit. A configured size only gets a warning."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from relay.portability.resources import usable_memory
 from relay.settings.definitions import MIB, Origin, Settings
 
 CONNECTIONS_PER_MIB = 2
-"""An idle TLS connection takes up to 64 KiB, so the pool takes an eighth of the memory."""
+"""An idle TLS connection takes up to 64 KiB, so the pool takes at most an eighth of the memory."""
 
 
 def fit_to_memory(settings: Settings) -> Settings:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 
-_SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0
+_SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0  # In milliseconds.
 
 # Matches the position just after a formatted timestamp, such as `2026-11-30 09:05:00 UTC`.
 _AFTER_TIMESTAMP = re.compile(r"(?<=:\d\d UTC)")
@@ -55,7 +55,7 @@ def format_timestamp(text: str) -> str:
 def with_countdowns(text: str, times: Iterable[str | None], now: datetime) -> Iterator[tuple[str, str | None]]:
     """Add the remaining time, such as ", in 5 min", wherever the text mentions one of the future `times`.
 
-    Yield the text in parts. A countdown comes with its time, and any other part with None.
+    Yield the text as pairs of a part and a time. The time is the end of a countdown, or None for any other part.
     """
     future_times = {}
     for time in times:

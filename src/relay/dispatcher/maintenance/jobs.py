@@ -43,22 +43,27 @@ def job_steps(database: Database, entropy: Entropy) -> list[Steps]:
 
 @dataclass(slots=True)
 class JobRunner:
-    """Advances the jobs that belong to one loop. It calls `on_queued` after a step has queued deliveries."""
+    """The runner of the kinds of job that belong to one background loop. It ignores the other `kinds`.
+
+    It calls `on_queued` after a step has queued deliveries.
+    """
 
     loop: Loop
     kinds: Sequence[Steps]
     on_queued: Callable[[], None]
     runtime: Runtime
     emit: Listener
-    _was_busy: bool = False
+    _was_busy: bool = False  # Whether any job took a step in the previous round.
 
     async def step(self) -> Round:
         """Take one step of each kind of job that is due."""
         results = [await self._advance(kind) for kind in self.kinds if kind.loop is self.loop]
         handled = [count for count in results if count is not None]
-        was_busy, self._was_busy = self._was_busy, bool(handled)
+        is_busy = bool(handled)  # A step counts even if it handled no rows.
         # A job that has just taken a step may be waiting briefly, for example for its endpoint's backlog.
-        return Round(sum(handled), has_more=bool(handled), again_in=BACKLOG_WAIT_SECONDS if was_busy else None)
+        again_in = BACKLOG_WAIT_SECONDS if self._was_busy else None
+        self._was_busy = is_busy
+        return Round(sum(handled), has_more=is_busy, again_in=again_in)
 
     async def _advance(self, kind: Steps) -> int | None:
         """Take a step and then pause. Return the number of rows handled, or None if no job is due."""
@@ -67,7 +72,7 @@ class JobRunner:
             result = await kind.take_step()
         except StepFailed as error:
             self.emit(LoopHeldUp(self.loop, str(error), error.retry_seconds))
-            if not isinstance(error.__cause__, StoreUnavailable):
+            if not isinstance(error.__cause__, StoreUnavailable):  # The cause is not an outage, so report a crash too.
                 self.emit(LoopCrashed(self.loop, error, error.retry_seconds))
             return 0
         if result is None:

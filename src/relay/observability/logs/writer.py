@@ -48,7 +48,9 @@ class LineWriter:
         """Queue `count` complete lines, or drop them all if the buffer is full."""
         with self._changed:
             limit = MAX_BUFFER_BYTES + RESERVED_BYTES if important else MAX_BUFFER_BYTES
-            if self._closed or (self._buffered_bytes and self._buffered_bytes + len(lines) > limit):
+            # An empty buffer accepts lines of any size.
+            is_full = self._buffered_bytes > 0 and self._buffered_bytes + len(lines) > limit
+            if self._closed or is_full:
                 self._record_drop(count)
                 return
             self._report_drops()
@@ -114,7 +116,8 @@ class LineWriter:
     def _write_chunk(self, chunk: bytes) -> bool:
         while chunk:
             try:
-                chunk = chunk[os.write(self._descriptor, chunk) :]
+                written = os.write(self._descriptor, chunk)
+                chunk = chunk[written:]
             except BlockingIOError:
                 # Another process that shares the stream has made it non-blocking.
                 self._wait_writable()

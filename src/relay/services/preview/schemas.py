@@ -3,8 +3,9 @@
 An event is validated against its type's newest version, unless its producer pins one by naming it in the request. In a
 strict tenant, every type needs a schema. A catalog's `numbers` maps a tenant and a type to the version numbers.
 
-A stored event names the version that validated it, and says whether that was pinned. An event that a release before
-0.7.0 stored does not say. It counts as pinned only if a newer version has been active ever since.
+A stored event names the version that validated it (`schema`), and says whether that was pinned (`is_schema_pinned`).
+The latter is None if a release before 0.7.0 stored the event. Such an event counts as pinned only if a newer version
+existed when it arrived, and is still active.
 """
 
 from __future__ import annotations
@@ -37,12 +38,17 @@ from relay.web.problems import Problem
 from relay.wording.impact import ASSUMES_NO_PIN, assumes_pins, count_events
 
 _MAX_NEWER_VERSIONS = 5
+"""The number of newer versions to examine in order to infer whether an event was pinned."""
 _FULL_SHARES = 5
 """Up to this many tenants each contribute a full sample. More tenants divide the same total among them."""
 
 
 class SchemaTrial:
-    """The part of a preview that compares two catalogs."""
+    """The part of a preview that compares the present schema catalog with the proposed one.
+
+    `trial` is the running preview. Its `tally` collects the results, with sentences about anything that the preview did
+    not cover (`gaps`) or could not verify (`assumptions`).
+    """
 
     def __init__(self, trial: Trial, proposal: Proposal, catalog: SchemaCatalog) -> None:
         self._trial = trial
@@ -54,21 +60,23 @@ class SchemaTrial:
         self._stored: dict[tuple[str, SchemaName], StoredSchema] = {}
 
     async def affected_types(self) -> list[str]:
-        """Return the types whose versions change, and those that would newly need a schema."""
-        tenant, types = self._ctx.tenant, {name.type for name in self._proposal.schemas}
-        if tenant in self._before.strict or tenant not in self._after.strict:
-            return sorted(types)
+        """Return the types whose versions change, and all other sent types if the tenant becomes strict."""
+        tenant = self._ctx.tenant
+        changed_types = {name.type for name in self._proposal.schemas}
+        becomes_strict = tenant not in self._before.strict and tenant in self._after.strict
+        if not becomes_strict:
+            return sorted(changed_types)
         sent, is_complete = await self._samples.types(tenant, MAX_PROBES, with_customers=True)
-        if not is_complete:
+        if not is_complete:  # The index search reached its limit, so add the types of the newest events.
             self._trial.tally.gaps.append(MISSING_TYPES)
             sent += (await self._samples.of_tenant(tenant, MAX_SCANNED)).values()
             sent += (event_type for _, event_type in await self._samples.active_customers(tenant, MAX_SCANNED))
-        others = {event_type for event_type in sent if not event_type.startswith(RESERVED_PREFIX)} - types
+        others = {event_type for event_type in sent if not event_type.startswith(RESERVED_PREFIX)} - changed_types
         with_schema = {event_type for event_type in others if (tenant, event_type) in self._after.numbers}
-        return sorted(types) + sorted(others - with_schema) + sorted(with_schema)
+        return sorted(changed_types) + sorted(others - with_schema) + sorted(with_schema)
 
     async def try_type(self, event_type: str) -> None:
-        """Validate a sample of one type's events with both catalogs. `is_current` means that an event passes today."""
+        """Validate a sample of one type's events with both catalogs, and tally those that would newly be rejected."""
         tally = self._trial.tally
         tally.start(event_type=event_type)
         still_rejected = 0
@@ -79,16 +87,18 @@ class SchemaTrial:
                 tally.skip(event, Skipped.without_payload(event))
                 continue
             request = await self._request(event, content.payload)
-            is_current = await self._violation(self._before, request) is None
+            passes_today = await self._violation(self._before, request) is None
             reason = await self._violation(self._after, request)
             is_unpinned = request.requested_schema is None
-            if reason and is_current and is_unpinned and event.source in now_pinning:
+            if reason and passes_today and is_unpinned and event.source in now_pinning:
+                # The source has since begun to pin a version, so assume that it sends no more events like this one.
                 tally.assumptions.append(assumes_pins(event.source, event_type))
                 reason = None
-            tally.record(event, {"rejected": reason} if reason and is_current else {}, is_current=is_current)
-            if reason and not is_current:
+            tally.record(event, {"rejected": reason} if reason and passes_today else {}, is_current=passes_today)
+            if reason and not passes_today:
                 still_rejected += 1
-            if is_unpinned and event.schema and event.is_schema_pinned is None:
+            is_pin_unknown = event.is_schema_pinned is None
+            if is_unpinned and event.schema and is_pin_unknown:
                 tally.assumptions.append(ASSUMES_NO_PIN)
                 if self._withdraws(event, request):
                     tally.gaps.append(f"Recent events used {event.schema}. If their producer pins it, it will get 422.")
@@ -100,12 +110,17 @@ class SchemaTrial:
         """Return whether the proposal withdraws the version that validated the event."""
         if not event.schema:
             return False
-        key, used = (schema_owner(self._before, request), event.type), parse_schema_name(event.schema).number
-        return used in (self._before.numbers.get(key) or ()) and used not in (self._after.numbers.get(key) or ())
+        key = (schema_owner(self._before, request), event.type)
+        used = parse_schema_name(event.schema).number
+        versions_before = self._before.numbers.get(key) or ()
+        versions_after = self._after.numbers.get(key) or ()
+        return used in versions_before and used not in versions_after
 
     async def _sample(self, event_type: str) -> Sequence[SampledEvent]:
+        """Sample a type's events from the tenant and its customers, except vendors' and Relay's own events."""
         trial = self._trial
         tenants = [self._ctx.tenant, *await self._customers(event_type)]
+        # Adding 1 keeps the share from rounding down to 0.
         share = 1 + trial.max_events * _FULL_SHARES // max(len(tenants), _FULL_SHARES)
         receipts = await self._samples.of_types([(tenant, event_type) for tenant in tenants], share)
         events = []
@@ -131,22 +146,26 @@ class SchemaTrial:
         return chosen
 
     async def _request(self, event: SampledEvent, payload: bytes) -> ValidationRequest:
-        """Reconstruct the producer's request."""
-        ctx, pinned = self._ctx, None
+        """Reconstruct the producer's request, with the version that it pinned, if any."""
+        ctx = self._ctx
         organization = ctx.caller.organization if event.tenant == ctx.tenant else ctx.tenant
-        request = ValidationRequest(event.tenant, event.source, None, event.type, None, payload, organization)
+        unpinned = ValidationRequest(event.tenant, event.source, None, event.type, None, payload, organization)
+        pinned = None
         if event.schema and event.is_schema_pinned:
             pinned = parse_schema_name(event.schema)
         elif event.schema and event.is_schema_pinned is None:
-            used, owner = parse_schema_name(event.schema), schema_owner(self._before, request)
+            used = parse_schema_name(event.schema)
+            owner = schema_owner(self._before, unpinned)
             versions = self._before.numbers.get((owner, event.type)) or ()
             newer = [number for number in versions if number > used.number]
             for number in newer[:_MAX_NEWER_VERSIONS]:
-                if (await self._load(owner, SchemaName(event.type, number))).created_at < event.received_at:
+                newer_schema = await self._load(owner, SchemaName(event.type, number))
+                if newer_schema.created_at < event.received_at:  # Only a pin explains the use of the older version.
                     pinned = used
         return ValidationRequest(event.tenant, event.source, None, event.type, pinned, payload, organization)
 
     async def _violation(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | None:
+        """Return the reason that the catalog's schemas reject the request, or None if they accept it."""
         name = select_schema(catalog, request)
         if name is None or isinstance(name, Problem):
             return name.detail if name else None
@@ -185,6 +204,7 @@ def _sources_that_began_to_pin(events: Sequence[SampledEvent]) -> set[str]:
 
 
 def _with_proposal(catalog: SchemaCatalog, tenant: str, proposal: Proposal) -> SchemaCatalog:
+    """Return the catalog with the proposal applied. A proposed text of None withdraws its version."""
     changed: dict[tuple[str, str], set[int]] = {}
     for name, text in proposal.schemas.items():
         numbers = changed.setdefault((tenant, name.type), set(catalog.numbers.get((tenant, name.type)) or ()))

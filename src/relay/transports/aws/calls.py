@@ -20,7 +20,7 @@ from relay.transports.aws.sigv4 import Call
 from relay.transports.connector import SendFailed
 from relay.transports.message import Message
 
-# These are the highest limits. A queue, topic or stream with a lower one rejects the message itself.
+# The highest limits that AWS allows. A queue, topic or stream with a lower one rejects the message itself.
 MAX_ATTRIBUTES = 10
 MAX_METADATA_BYTES = 2_000
 MAX_MESSAGE_BYTES = 1024 * 1024
@@ -28,7 +28,7 @@ MAX_RECORD_BYTES = 10 * 1024 * 1024
 MAX_DETAIL_TYPE_LENGTH = 128
 
 ROLE_SESSION_SECONDS = 3600
-"""The longest session that one role can get for another."""
+"""The longest session that AWS allows when one role assumes another."""
 
 ILLEGAL_IN_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 _GROUP_ID = re.compile(r"[!-~]{1,128}")
@@ -115,6 +115,7 @@ def put_object(path: str, message: Message) -> Call:
 
 
 def _fits_metadata(attributes: Mapping[str, str]) -> bool:
+    """Return whether the attributes fit in an S3 object's metadata."""
     return sum([len(f"x-amz-meta-{name}{value}") for name, value in attributes.items()]) <= MAX_METADATA_BYTES
 
 
@@ -147,7 +148,7 @@ def _attributes(service: str, message: Message) -> list[tuple[str, str]]:
     """Return the attributes for SQS or SNS, which reject empty values and count the rest toward the message's size."""
     fitting = message.attributes_within(lambda attributes: len(attributes) <= MAX_ATTRIBUTES)
     attributes = [(name, value) for name, value in fitting.items() if value]
-    # Each attribute's name, data type ("String") and value count.
+    # An attribute's size includes its name, its data type ("String") and its value.
     size = len("".join([f"{name}String{value}" for name, value in attributes]))
     _check_size(service, len(message.body) + size, MAX_MESSAGE_BYTES)
     return attributes
@@ -160,7 +161,10 @@ def _fifo_parameters(resource: Resource, message: Message) -> dict[str, str]:
 
 
 def _wrap(service: str, message: Message, *, check_integer: Callable[[str], object] = str) -> bytes:
-    """Put the attributes and the payload's exact bytes in one JSON object."""
+    """Put the attributes and the payload's exact bytes in one JSON object.
+
+    The payload is parsed only to validate it. `check_integer` gets the digits of each integer, and may reject them.
+    """
     try:
         json.loads(_text(service, message), parse_int=check_integer, parse_constant=_reject_constant)
     except (ValueError, RecursionError):
@@ -173,6 +177,7 @@ def _reject_constant(name: str) -> NoReturn:
 
 
 def _require_64_bits(digits: str) -> None:
+    # A 64-bit integer has at most 20 characters, including its sign.
     if len(digits) > 20 or not -(2**63) <= int(digits) < 2**63:
         _unsupported("EventBridge accepts only 64-bit integers, and the payload has a larger one")
 

@@ -59,7 +59,7 @@ class CustomerCache:
         lookup = self._next
         lookup.wanted |= wanted
         async with self._lock:
-            if lookup.result is None:
+            if lookup.result is None:  # No other caller has finished this query.
                 if lookup is self._next:
                     self._next = _Lookup()
                 lookup.result = await self._load(lookup.wanted)

@@ -91,12 +91,12 @@ def example_of(operation: Mapping[str, Any]) -> Example:
 def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BASE) -> str:
     """Return an operation's example as a curl command."""
     example = example_of(operation)
-    places = {parameter["name"]: parameter["in"] for parameter in operation.get("parameters", ())}
+    locations = {parameter["name"]: parameter["in"] for parameter in operation.get("parameters", ())}
     query, options = {}, []
     for name, value in example.parameters.items():
-        if places[name] == "path":
+        if locations[name] == "path":
             path = path.replace(f"{{{name}}}", quote(value))
-        elif places[name] == "query":
+        elif locations[name] == "query":
             query[name] = value
         else:
             options += ["-H", f"{name}: {value}"]

@@ -2,6 +2,9 @@
 
 A `Submission` is one queued event, and a `Writer` has the queue. An append takes only submissions with the same
 `max_group_size`, and no more than that many. Setting it therefore keeps retried events apart from new ones.
+
+An `AppendGroup` is the content of one append. Its `members` are the events to write. A member's `followers` are later
+submissions with the same idempotency key. The group's `submissions` include the followers.
 """
 
 from __future__ import annotations
@@ -53,16 +56,16 @@ class AppendRetries:
         """
         members = group.members
         if all(member.submission.is_repeat for member in members):
-            raise error
-        indexes = await self._journal.find_repeats([member.event for member in members])
-        for index in indexes:
+            raise error  # Even the repeats alone failed, so there is nothing left to separate.
+        repeat_indexes = await self._journal.find_repeats([member.event for member in members])
+        for index in repeat_indexes:
             for submission in (members[index].submission, *members[index].followers):
                 submission.is_repeat = True
-                submission.max_group_size = len(indexes)
+                submission.max_group_size = len(repeat_indexes)
         problem = append_outage(error)
-        if new := [submission for submission in group.submissions if not submission.is_repeat]:
+        if new_submissions := [submission for submission in group.submissions if not submission.is_repeat]:
             self.log_failure(error)
-            resolve_all(new, problem)
+            resolve_all(new_submissions, problem)
         self.retry_or_fail(writer, [submission for submission in group.submissions if submission.is_repeat], problem)
 
     def let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
@@ -74,6 +77,7 @@ class AppendRetries:
             submission.max_group_size = len(group.members)
         self.retry_or_fail(writer, group.submissions, BUSY)
 
+        # A request has several submissions if it is a batch.
         def is_contended(request: Sequence[Submission]) -> bool:
             return any(submission.envelope.tenant in contended for submission in request)
 
@@ -84,17 +88,18 @@ class AppendRetries:
     def bisect(self, writer: Writer, group: AppendGroup, error: WriteRejected) -> None:
         """Retry a rejected append in two halves, to find the event that the database rejects.
 
-        Once an append of a single event is rejected, that event fails. Finding one bad event among n takes about 2 log
-        n appends.
+        Once an append of a single event is rejected, that event fails.
+        Finding one bad event among n takes about 2 log n appends.
         """
         retries = group.submissions
         if len(group.members) == 1:
-            leader = group.members[0].submission
+            rejected = group.members[0].submission
             # Retry later requests with the same idempotency key, because their content may differ.
+            # Also retry those that were left out of the append because their target endpoint was removed.
             retries = [*group.members[0].followers, *group.missing_endpoint]
-            fields = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(error)}
+            fields = {"receipt_id": ids.write(ids.RECEIPT, rejected.envelope.receipt_id), "detail": str(error)}
             logger.error("event_refused_by_database", extra={"fields": fields})
-            leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
+            rejected.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
         for submission in retries:
             submission.max_group_size = (len(group.members) + 1) // 2
         self.retry_or_fail(writer, retries, OVERLOADED)

@@ -1,4 +1,8 @@
-"""Tell a tenant how to trust Relay's AWS identity, and verify its IAM role before an endpoint is saved."""
+"""Tell a tenant how to trust Relay's AWS identity, and verify its IAM role before an endpoint is saved.
+
+Relay assumes every tenant's role with the same identity. A role must therefore require its tenant's external ID, or
+another tenant could use it. A customer that sets the credentials itself has a separate ID (`by_customer`).
+"""
 
 from __future__ import annotations
 
@@ -59,7 +63,10 @@ async def get_aws_identity(ctx: Context) -> AwsIdentity:
 
 
 async def verify_identity(ctx: Context, config: EndpointConfig) -> None:
-    """Reject credentials that depend on Relay's identity and would not work, or that any tenant could use."""
+    """Check AWS credentials that use Relay's identity instead of an access key.
+
+    Raise `ProblemError` if they would not work, or if their role does not require the external ID.
+    """
     credentials = AWS.read(config.credentials)
     if credentials is None or credentials.access_key is not None:
         return
@@ -76,6 +83,7 @@ async def verify_identity(ctx: Context, config: EndpointConfig) -> None:
 
 
 def _resource(config: EndpointConfig) -> Resource:
+    """Return the AWS resource that the endpoint sends to. For a Kafka URL, that is a topic in Amazon MSK."""
     url = parse_kafka_url(config.url)
     return msk_resource(url) if isinstance(url, KafkaUrl) else parse_resource(config.transport, config.url)
 
@@ -94,7 +102,7 @@ async def _verify_role(ctx: Context, role: Role) -> None:
         request.uses_allowed_hosts = not ctx.egress.for_customer
         return await ctx.deps.send_request(request)
 
-    attempt = Attempt(send, runtime.monotonic, deadline, int(runtime.now().timestamp()))
+    attempt = Attempt(send=send, clock=runtime.monotonic, deadline=deadline, timestamp=int(runtime.now().timestamp()))
     try:
         await role.assume(attempt)
         is_protected = await role.requires_external_id(attempt)

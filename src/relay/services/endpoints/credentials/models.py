@@ -144,6 +144,8 @@ def given_model(credential: Credential[Any]) -> type[RequestModel]:
 
 
 def _given_field(field: CredentialField) -> tuple[object, object]:
+    """Return a request field's annotation and its `Field`, as `create_model` takes them."""
+
     def check_secret(secret: SecretStr) -> SecretStr:
         text = secret.get_secret_value()
         if field.normalize_file and text != MASK:  # The secret is a file's content, so it can have several lines.
@@ -172,7 +174,8 @@ def shown_model(credential: Credential[Any]) -> type[ResponseModel]:
 
 def _shown_field(field: CredentialField) -> tuple[object, object]:
     value_type = str if field.is_secret else field.value_type
-    return value_type if field.is_required else value_type | None, Field(description=field.description)
+    annotation = value_type if field.is_required else value_type | None
+    return annotation, Field(description=field.description)
 
 
 def shown_values(credential: Credential[Any], values: CredentialValues | None) -> dict[str, object] | None:

@@ -22,7 +22,10 @@ from relay.transports.message import Message
 
 @dataclass(slots=True)
 class Metadata:
-    """One broker's view of a topic, and the failures since then. An offline partition's leader is None."""
+    """One broker's view of a topic, and the partitions that have failed since it was fetched.
+
+    `leaders` is indexed by partition. An offline partition's leader is None.
+    """
 
     cluster_id: str | None
     brokers: list[Broker]
@@ -62,4 +65,5 @@ async def fetch_metadata(connection: Connection, topic: str) -> Metadata:
 
 
 def _hash(message: Message) -> int:
+    """Hash the message's ordering key, or else its delivery ID, to a non-negative number."""
     return int(murmur2(message.group_key.encode()) & 0x7FFFFFFF)
