@@ -1,7 +1,8 @@
-"""Set a handle's default options, and those that only some requests need: the method, CAs and client certificate.
+"""Set the options of a libcurl handle.
 
-A handle keeps its options from one request to the next, so every `apply` must be followed by `reset`. libcurl reuses a
-connection only for a request with the same CAs and client certificate.
+`apply` sets those that only some requests need: the method, CAs and client certificate. A handle keeps its options from
+one request to the next, so every `apply` must be followed by `reset`. libcurl reuses a connection only for a request
+with the same CAs and client certificate.
 """
 
 from __future__ import annotations

@@ -52,9 +52,10 @@ class ConnectivityProbe:
         self._limits = limits
         self._bundle = find(limits.ca_file)
         self._default_context = self._context_with_cas(None)
-        resolver = partial(Resolver, asyncio.get_running_loop(), limits=limits.resolver, clock=clock, on_error=on_error)
-        self._resolver = resolver()
-        self._proxy_resolver = None if limits.proxy is None else resolver()
+        loop = asyncio.get_running_loop()
+        new_resolver = partial(Resolver, loop, limits=limits.resolver, clock=clock, on_error=on_error)
+        self._resolver = new_resolver()
+        self._proxy_resolver = None if limits.proxy is None else new_resolver()
 
     async def check(
         self, url: str, tls: TlsOptions | None = None, *, public_only: bool = False, for_customer: bool = False
@@ -179,8 +180,10 @@ async def _open_tunnel(
         match = None
     if match is None:
         raise _Unreachable("the egress proxy did not send a valid response to CONNECT")
-    if not match[1].startswith(b"2"):
-        raise _Unreachable(tunnel_failure(int(match[1]))[1])
+    status = match[1]
+    if not status.startswith(b"2"):
+        _, message = tunnel_failure(int(status))
+        raise _Unreachable(message)
 
 
 async def _close_connection(writer: asyncio.StreamWriter) -> None:

@@ -2,8 +2,8 @@
 
 Threads would not work: the JSON Schema library holds the GIL, and even a small schema can take unbounded time.
 
-There are two workers, each handling one request at a time. Tenants that recently had a slow request use the slow
-worker, where they delay only each other. All other tenants use the main worker, which has a spare process ready to
+Each worker handles one request at a time. Tenants that recently had a slow request are "on probation". They use the
+slow worker, where they delay only each other. All other tenants use the main worker, which has a spare process ready to
 replace it. Every request finishes, and none affects another's result.
 
 Previews have a third worker, so that a draft can neither delay real events nor move its tenant to the slow worker.
@@ -72,11 +72,10 @@ class ValidatorPool:
     def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS) -> None:
         program = Program(worker.__name__, msgspec.msgpack.Decoder(WorkerResponse).decode, _log_loss)
         self._limits = limits
-        self._waiting_payloads = BodyBudget()
+        self._waiting_payloads = BodyBudget()  # Limits the total size of the payloads that are waiting or in progress.
         self._main_worker = Worker(program, limits, has_spare=True)
         self._slow_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
         self._preview_worker = Worker(program, limits)
-        # The tenants that recently had a slow request.
         self._probation = Probation(limits.probation_requests)
 
     async def check_schema(
@@ -99,13 +98,14 @@ class ValidatorPool:
     ) -> Sequence[FieldError]:
         """Return the payload's errors against a schema that passed `check_schema`.
 
-        If `tenant` inherits the schema, a slow request counts against its `owner`. Otherwise, each customer of one
-        organization could stall the main worker in turn.
+        `owner` is the organization from which `tenant` inherits the schema, if any. A slow request puts the owner on
+        probation, so that its customers cannot stall the main worker one after another.
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        self._waiting_payloads.reserve(0, len(payload), tenant)
+        self._waiting_payloads.reserve(reserved=0, size=len(payload), tenant=tenant)
         try:
+            # A large payload also waits for a share of the process's memory for payloads.
             async with payload_memory.turn(tenant, len(payload), payload_memory.SANDBOX_WEIGHT):
                 return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
         except PayloadMemoryFull:
@@ -126,13 +126,14 @@ class ValidatorPool:
     async def _submit(
         self, tenant: str, owner: str, request: WorkerRequest, *, is_preview: bool = False
     ) -> WorkerResult:
+        """Run a request on the right worker. It waits in line as `tenant`, but probation applies to `owner`."""
         try:
             if is_preview:
                 async with self._preview_worker.acquire(tenant):
                     return (await self._preview_worker.call(request)).result
             if owner not in self._probation:
                 async with self._main_worker.acquire(tenant):
-                    # The tenant may have had a slow request while this one was waiting.
+                    # The owner may have had a slow request while this one was waiting.
                     if owner not in self._probation:
                         return await self._call_and_track(self._main_worker, owner, request)
             async with self._slow_worker.acquire(tenant):
@@ -143,14 +144,15 @@ class ValidatorPool:
             raise ProblemError(OVERLOADED) from None
 
     async def _call_and_track(
-        self, validator: Worker[WorkerResponse], tenant: str, request: WorkerRequest
+        self, validator: Worker[WorkerResponse], owner: str, request: WorkerRequest
     ) -> WorkerResult:
+        """Run a request. A slow one puts `owner` on probation, and a fast one counts toward ending that."""
         try:
             response = await validator.call(request)
         except (LimitExceeded, WorkerTimedOut):
-            self._probation.record(tenant, add=True)
+            self._probation.record(owner, add=True)
             raise
-        self._probation.record(tenant, add=response.seconds > self._limits.long_seconds)
+        self._probation.record(owner, add=response.seconds > self._limits.long_seconds)
         return response.result
 
 
@@ -164,6 +166,7 @@ async def validator_pool(limits: WorkerLimits = DEFAULT_LIMITS) -> AsyncIterator
 
 
 def _log_loss(detail: str, is_retry: bool) -> None:
+    """Log that a worker process was lost during a request. `is_retry` means that it was the request's second try."""
     if is_retry:
         logger.error("schema_judge_lost_again", extra={"fields": {"detail": detail}})
     else:

@@ -4,8 +4,9 @@ An expired lease is normally reaped within `INTERVAL_SECONDS`, even without traf
 PostgreSQL from vacuuming dead rows, which slows the reaper's queries. The interval then grows, up to
 `MAX_INTERVAL_SECONDS`.
 
-Leases also expire during a database outage, while their results wait in the recorders. Reaping one would discard its
-result, so the reaper skips a round after an outage. Every recorder retries within that time.
+Leases also expire during a database outage. Meanwhile, each dispatcher's recorder holds the results that it could not
+write. Reaping such a lease would discard its result, so the reaper skips one round after an outage. Every recorder
+retries its write within that time.
 """
 
 from __future__ import annotations
@@ -28,9 +29,12 @@ class Reaper:
 
     queue: Queue
     request_scan: Callable[[], None]
+    """Asks the dispatcher to look for due deliveries."""
     is_recorder_stalled: Callable[[], bool]
+    """Returns whether this process has results that are waiting for the database to recover."""
     emit: Listener
     _saw_outage: bool = False
+    """Whether the last round found the database unavailable or the recorder stalled."""
 
     async def step(self) -> Round:
         reaped = await self._reap_unless_recovering()
@@ -48,10 +52,13 @@ class Reaper:
         )
 
     async def _reap_unless_recovering(self) -> int:
+        """Reap a batch and return its size. Reap nothing during an outage, or in the first round after one."""
         is_stalled = self.is_recorder_stalled()
         try:
-            # An empty batch only checks that the database is back.
-            reaped = await (self.queue.reap(batch=0) if is_stalled or self._saw_outage else self._reap())
+            if is_stalled or self._saw_outage:
+                reaped = await self.queue.reap(batch=0)  # An empty batch only checks that the database is back.
+            else:
+                reaped = await self._reap()
         except StoreUnavailable:
             self._saw_outage = True
             raise

@@ -1,10 +1,12 @@
 """Keep one connector per endpoint revision, and bound the connections that connectors open.
 
-A connector is closed after its last attempt if its endpoint changed, if it is idle, if its capacity is needed, or at
-shutdown. An organization may open a connection only while it holds fewer than remain free, so it cannot take them all.
-
 A connector sends the messages of an endpoint that needs more than one plain HTTP request, such as a Kafka topic. An
 endpoint's revision changes with its configuration.
+
+The pool closes a connector if its endpoint changes, if it stays idle, if another connector needs its capacity, or at
+shutdown. Its attempts in progress finish first.
+
+An organization may open a connection only while it holds fewer connections than remain free, so it cannot take all.
 """
 
 from __future__ import annotations
@@ -50,7 +52,7 @@ class PoolEntry:
         """The number of attempts that are using the connector now."""
         self._pool = pool
         self._transports: list[asyncio.Transport] = []
-        self._dialing = 0
+        self._dialing = 0  # The number of connections that are being opened.
         self._is_disconnected = False
         self.connector: Connector[Any] = endpoint.connect(self)
 
@@ -62,11 +64,19 @@ class PoolEntry:
         return await self._pool.request(request)
 
     async def access_token(self, *, user_agent: str, deadline: float) -> Secret:
-        tokens, seconds = self.endpoint.tokens, deadline - self.clock()
+        """Return the endpoint's OAuth2 token, or raise `SendFailed`."""
+        tokens = self.endpoint.tokens
+        timeout_seconds = deadline - self.clock()
         assert tokens is not None, "the endpoint has no `oauth2` option"
-        # The token request copies this one's user agent, timeout and egress rules.
-        headers, public_only = (("User-Agent", user_agent),), self.endpoint.public_only
-        template = OutboundRequest("", "", headers, b"", seconds, public_only=public_only)
+        # The template is never sent. The token request copies its user agent, timeout and egress rules.
+        template = OutboundRequest(
+            url="",
+            display_url="",
+            headers=(("User-Agent", user_agent),),
+            body=b"",
+            timeout_seconds=timeout_seconds,
+            public_only=self.endpoint.public_only,
+        )
         token = await tokens.get(template, self, deadline=deadline)
         if isinstance(token, SendResult):
             # `_replace()` makes a copy. A connector that gets the same object twice counts only one failure.
@@ -92,10 +102,11 @@ class PoolEntry:
         finally:
             self._dialing -= 1
         self._transports.append(transport)
-        self._require_usable()
+        self._require_usable()  # `disconnect` may have been called during the wait.
         return transport, connected
 
     def count_connections(self) -> int:
+        """Abort the connections that are closing, and count the rest, including those that are being opened."""
         closing = [transport for transport in self._transports if transport.is_closing()]
         for transport in closing:
             transport.abort()  # It would stay open for as long as the server does not read.
@@ -110,7 +121,7 @@ class PoolEntry:
 
     def _require_usable(self) -> None:
         if self._is_disconnected:
-            self.disconnect()
+            self.disconnect()  # Drop any connection that has opened since.
             raise SendFailed(results.failed(ErrorClass.RESET, "Relay disconnected after another attempt failed"))
 
 
@@ -133,12 +144,13 @@ class ConnectorPool:
         self._current: dict[UUID, PoolEntry] = {}
         # Each idle entry, with the timer that retires it. The longest idle entry comes first.
         self._idle: dict[PoolEntry, asyncio.TimerHandle] = {}
+        # The entries that have asked for a connection and are not closed yet.
         self._connected: set[PoolEntry] = set()
         self._closing: set[asyncio.Task[None]] = set()
 
     def acquire(self, endpoint: CachedEndpoint) -> PoolEntry:
         entry = self._current.get(endpoint.endpoint_id)
-        if entry is not None and entry.endpoint is not endpoint:
+        if entry is not None and entry.endpoint is not endpoint:  # The endpoint has changed.
             self.retire(entry)
             entry = None
         if entry is None:
@@ -152,7 +164,7 @@ class ConnectorPool:
         entry.attempts -= 1
         if entry.attempts:
             return
-        if self._current.get(entry.endpoint.endpoint_id) is not entry:
+        if self._current.get(entry.endpoint.endpoint_id) is not entry:  # It was retired while in use.
             self._start_closing(entry)
             return
         self._idle[entry] = asyncio.get_running_loop().call_later(self._limits.idle_seconds, self.retire, entry)
@@ -168,16 +180,17 @@ class ConnectorPool:
         """Make space for one more connection, discarding idle connectors if necessary, or raise `SendFailed`."""
         self._connected.add(entry)
         counts = {connected: connected.count_connections() for connected in self._connected}
-        held: Counter[str] = Counter()
+        held_by_owner: Counter[str] = Counter()
         for connected, count in counts.items():
-            held[connected.owner] += count
-        while held[entry.owner] >= self._limits.connections - held.total():
+            held_by_owner[connected.owner] += count
+        # Evict until the owner holds fewer connections than remain free. The owner that holds the most loses first.
+        while held_by_owner[entry.owner] >= self._limits.connections - held_by_owner.total():
             evictable = [idle for idle in self._idle if counts.get(idle) and idle is not entry]
             if not evictable:
                 detail = "the organization's share of this dispatcher's broker connections is in use"
                 raise SendFailed(results.failed(ErrorClass.LOCAL, detail)._replace(lacks_capacity=True))
-            evicted = max(evictable, key=lambda idle: held[idle.owner])
-            held[evicted.owner] -= counts[evicted]
+            evicted = max(evictable, key=lambda idle: held_by_owner[idle.owner])
+            held_by_owner[evicted.owner] -= counts[evicted]
             self.discard(evicted)
 
     async def close(self) -> None:

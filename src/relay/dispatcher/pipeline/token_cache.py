@@ -30,7 +30,7 @@ REDACTED_TOKENS = 4
 """How many of the latest tokens are redacted. A slow response can echo a token that has since been replaced."""
 
 CREDENTIALS_REJECTED = frozenset({400, 401, 403})
-"""The statuses with which a token server may reject credentials that are not where it expects them."""
+"""The statuses that may mean that the credentials were sent in the wrong place: the header or the body."""
 
 POLL_SECONDS = 0.1
 """How often to check whether another process has finished its fetch."""
@@ -51,12 +51,12 @@ class TokenCache:
         self.tls = tls
         self._shared = shared
         self._token: Secret | None = None
-        # The current token, once the receiver has rejected it and it may be replaced.
+        # Set to the current token when the receiver rejects it, unless it is too early to replace it.
         self._rejected: Secret | None = None
         # The token is replaced at `_renew_at`. Before `_keep_until`, it is kept even if the receiver rejects it.
         self._renew_at = self._keep_until = 0.0
         self._fetch_task: asyncio.Task[Token | SendResult] | None = None
-        # The method that worked last comes first.
+        # The two ways to send the client's credentials. The one that worked last comes first.
         self._authentications = [ClientAuthentication.BASIC, ClientAuthentication.BODY]
         self._recent_tokens: deque[str] = deque(maxlen=REDACTED_TOKENS)
         self._redactor = self._build_redactor()
@@ -76,7 +76,7 @@ class TokenCache:
         return task.result() if task.done() else _TIMED_OUT
 
     def reject(self, token: Secret, now: float) -> None:
-        """Have the next `get` replace a token that got a 401, unless it is too early or there is a newer one."""
+        """Record that a token got a 401. The next `get` replaces it, unless it is too early or already replaced."""
         if token == self._token and now >= self._keep_until:
             self._rejected = token
 
@@ -109,11 +109,12 @@ class TokenCache:
                 if token := state.usable_token(now, self._rejected):
                     self._adopt(token, state, clock_offset=network.clock() - now)
                     return Token(token)
-                if now < state.retry_at:
+                if now < state.retry_at:  # The last fetch failed, and its `Retry-After` has not passed.
                     return _failure(ErrorClass.OAUTH2_FAILED, state.error, retry_after=state.retry_at - now)
                 if remaining <= 0:
                     return _TIMED_OUT
-                # Only one process can write each version. The one that writes `fetching` first does the fetch.
+                # Only one process can write each version of the state. The one that writes the next version fetches
+                # the token, and stores the outcome as the version after that. The others poll.
                 fetching = replace(state, fetching_until=now + remaining)
                 if now >= state.fetching_until and await self._shared.write(fetching, version + 1):
                     state, result = await self._fetch(replace(request, timeout_seconds=remaining), network, state, now)
@@ -128,7 +129,10 @@ class TokenCache:
     async def _fetch(
         self, request: OutboundRequest, network: Network, state: TokenState, started_at: float
     ) -> tuple[TokenState, Token | SendResult]:
-        """Request a token, and return the next shared state with the result. `started_at` is the database's time."""
+        """Request a token. Return the state to share, and either the token or the failed attempt's result.
+
+        `started_at` and the state's times are on the database's clock.
+        """
         clock_offset = network.clock() - started_at
         result = await self._request_token(request, network)
         now = network.clock() - clock_offset
@@ -140,13 +144,14 @@ class TokenCache:
             delay = retry_after_seconds(result, datetime.fromtimestamp(now, UTC))
             state = replace(state, retry_at=now + delay, error=str(error))
             return state, _failure(ErrorClass.OAUTH2_FAILED, state.error, retry_after=delay)
+        # Limit how often a 401 can cause a fetch: the replacement for a rejected token is kept for a while.
         keep_until = now + oauth2.REPLACEMENT_INTERVAL_SECONDS if self._rejected else state.keep_until
-        state = TokenState(token.value, started_at + token.use_for_seconds, keep_until)
+        state = TokenState(token.value, use_until=started_at + token.use_for_seconds, keep_until=keep_until)
         self._adopt(token.value, state, clock_offset=clock_offset)
         return state, Token(token.value, is_fresh=True)
 
     async def _request_token(self, request: OutboundRequest, network: Network) -> SendResult:
-        """Send a token request. If it is rejected, try the other place for the client's credentials."""
+        """Send a token request. If it is rejected, send the client's credentials the other way."""
         deadline = network.clock() + request.timeout_seconds
         preferred, fallback = self._authentications
         first = await network.request(self._token_request(request, preferred, request.timeout_seconds))
@@ -154,6 +159,7 @@ class TokenCache:
             return first
         second = await network.request(self._token_request(request, fallback, deadline - network.clock()))
         if second.status_code in CREDENTIALS_REJECTED and "retry-after" not in dict(second.headers):
+            # Both ways were rejected, so report the more informative error.
             return max(first, second, key=lambda result: oauth2.error_specificity(result.snippet))
         if second.status_code is not None and second.status_code < 300:
             self._authentications = [fallback, preferred]
@@ -192,7 +198,7 @@ class TokenCache:
 
 def _failure(error: ErrorClass | None, detail: str, *, retry_after: float = 0.0) -> SendResult:
     """Return the result of an attempt that had no token, and therefore sent nothing to the endpoint."""
-    if error is ErrorClass.CUT_SHORT:
+    if error is ErrorClass.CUT_SHORT:  # That class would mean that the endpoint may have received the delivery.
         error = ErrorClass.LOCAL
     detail = f"cannot get an OAuth2 token: {detail}"
     return SendResult(error_class=error, headers=_retry_after(retry_after), detail=detail)

@@ -37,7 +37,8 @@ def next_delay(policy: RetryPolicy, earlier_failures: int) -> float | None:
 
 def delay_after_cut_short(policy: RetryPolicy, earlier_failures: int, earlier_cut_short: int) -> float | None:
     """Return the seconds to wait after a cut-short try, or None if the delivery must be dead-lettered."""
-    if earlier_cut_short + 1 >= max(policy.max_attempts, MIN_CUT_SHORT_TRIES):
+    cut_short_tries = earlier_cut_short + 1
+    if cut_short_tries >= max(policy.max_attempts, MIN_CUT_SHORT_TRIES):
         return None
     return next_delay(policy, earlier_failures)
 

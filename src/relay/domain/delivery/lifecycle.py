@@ -154,6 +154,7 @@ class ClaimedDelivery(NamedTuple):
     cut_short_tries: int = 0
     # True for a circuit breaker's trial request that a user asked for. It does not count toward the retry policy.
     is_free: bool = False
+    # True if the endpoint's circuit breaker was not closed at the time of the claim.
     is_breaker_open: bool = False
     source: str = ""
     # The end of the planned wait (the endpoint's delay or the event's `deliver_at`), if there was one.
@@ -165,7 +166,7 @@ class ClaimedDelivery(NamedTuple):
 
 
 def delivery_seconds(receipt_id: UUID, scheduled_for: datetime | None, acked_at: datetime) -> float:
-    """Return a delivery's latency. It counts from the end of the planned wait, or else from the event."""
+    """Return a delivery's latency, from the end of its planned wait or else from the time in its receipt ID."""
     if scheduled_for is None:
         return acked_at.timestamp() - unix_ms(receipt_id) / 1000
     return max((acked_at - scheduled_for).total_seconds(), 0.0)

@@ -12,7 +12,7 @@ HEADER = "relay-ordering-key"
 
 MAX_ORDERING_KEY_CHARACTERS = 255
 
-# A key must pass through an HTTP header unchanged.
+# Printable ASCII with no space at either end, so that a key passes through an HTTP header unchanged.
 _KEY = re.compile(r"[!-~](?:[ -~]*[!-~])?")
 
 

@@ -1,6 +1,7 @@
 """An event as filters see it. All of an event's filters share one parsed payload and one work limit.
 
-A very large payload is first read lazily, one field at a time. `build` parses all of it instead.
+A payload with very many values is read lazily: a field is decoded only when a filter asks for it. If that takes too
+long, the caller uses `build` to parse the whole payload.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ class FilterInput:
     channels: Sequence[str] = ()
     content_type: str = "application/json"
     forwarded: tuple[tuple[str, str], ...] = ()
+    """The event's stored headers. They show whether the payload is a vendor's form."""
     max_values: int = 2**20
     """The most keys and values that `build` may create. A payload of 1 MiB never has more."""
     _data: object = field(default=_UNPARSED, init=False)
@@ -47,11 +49,12 @@ class FilterInput:
         return self._data
 
     def build(self) -> None:
-        """Replace a lazily read payload with the whole document. Raise `TooComplex`."""
+        """Parse the whole payload, in place of the lazy reading. Raise `TooComplex` if it has too many values."""
         self._data = _UNPARSED
         self._parse(build_payload, self.max_values)
 
     def _parse(self, parse: Callable[[bytes, int], object], limit: int) -> None:
+        # A vendor's form becomes a dictionary, which needs no parsing. Any other content is bytes.
         content = readable_content(self.payload, self.content_type, self.forwarded)
         self._data = parse(content.removeprefix(BOM_UTF8), limit) if type(content) is bytes else content
 
@@ -68,7 +71,7 @@ FIELDS: Mapping[str, Callable[[FilterInput], object]] = {
     "type": lambda event: event.type,
     # An alias of `type`.
     "topic": lambda event: event.type,
-    # Whole seconds let `$lte` 23:59:59 include the whole day.
+    # The fraction of a second is dropped, so that a filter for times up to 23:59:59 includes the whole day.
     "time": lambda event: f"{event.received_at:%Y-%m-%dT%H:%M:%SZ}",
     "metadata": lambda event: {"source": event.source},
 }
@@ -76,5 +79,5 @@ FIELDS: Mapping[str, Callable[[FilterInput], object]] = {
 
 
 def exact_time(event: FilterInput) -> str:
-    """Return the `time` for a filter that gives a fraction of a second."""
+    """Return the event's `time` with microseconds, for a filter whose own time has a fraction of a second."""
     return f"{event.received_at:%Y-%m-%dT%H:%M:%S.%fZ}"

@@ -1,8 +1,14 @@
 """Declare the vendors that need little more than a signature scheme and the location of each event's type and ID.
 
-`Provider` explains the fields. `checked` says what the scheme was checked against, and `retries` describes the vendor's
-own retries. `ids` is set only if the value is known to differ between events, because events with the same ID are
-treated as duplicates.
+`Provider` explains all the fields. The common ones are:
+
+- `checked`: the reference against which the scheme was checked, such as the vendor's library.
+- `retries`: the vendor's own retry policy.
+- `types` and `ids`: where to find an event's type and ID. The first entry that is present is used. `ids` is set only if
+  the value is known to differ between events, because events with the same ID are treated as duplicates.
+- `has_unique_bodies`: two events never have the same body, so the body's hash can replace a missing ID.
+
+The first two arguments of `Hmac` are the signature's header and a template of the signed text.
 """
 
 # ruff: noqa: S106, S107, ANN401 - the strings describe secrets, and the keywords are the fields of a Provider
@@ -52,7 +58,7 @@ BASIC = Provider(
 )
 
 _NO_CONTENT = Reply(headers=(("content-type", "application/json"),), status=204)
-"""Discord requires a content type even without a body."""
+"""The response to Discord, which requires a content type even without a body."""
 
 
 def _vendor(title: str, *schemes: Scheme, secret_name: str = "signing secret", **fields: Any) -> Provider:
@@ -101,6 +107,7 @@ CATALOG = (
         retries="For 10 minutes",
         types=("body:event.type",),
         has_unique_bodies=True,
+        # Type 0 is a ping, with which Discord tests the URL.
         signed_handshake=lambda request, _: _NO_CONTENT if request.field("type") == "0" else None,
         tests_verification=True,
         success=_NO_CONTENT,
@@ -204,7 +211,7 @@ CATALOG = (
     _vendor(
         "Square",
         Hmac("x-square-hmacsha256-signature", "{url}{body}", encoding="base64"),
-        also_signs=(Hmac("x-square-signature", "{url}{body}", "sha1", "base64"),),
+        also_signs=(Hmac("x-square-signature", "{url}{body}", algorithm="sha1", encoding="base64"),),
         secret_name="signature key",
         checked="Test vector",
         types=("body:type",),
@@ -223,7 +230,7 @@ CATALOG = (
             "telnyx-signature-ed25519",
             "{timestamp}|{body}",
             ED25519,
-            "base64",
+            encoding="base64",
             timestamp_header="telnyx-timestamp",
             key=KEY_ENCODINGS["base64"],
         ),

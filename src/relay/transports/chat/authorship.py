@@ -1,11 +1,13 @@
 """Distinguish the mentions, such as `@here`, that a script wrote from those that it copied from an event.
 
 A script's output does not say where its text came from. A mention therefore counts as the script's only if the code or
-a variable contains it. If the event could also have supplied it, the script runs again on a copy of the event without
-it, and must write it there too.
+a variable contains it. The event may contain the same mention. In that case, the script runs a second time, on a copy
+of the event without that mention. The mention is the script's only if the second output has it too.
 
 Each platform supplies a pattern for its mentions. The pattern's group `stem` is the part that a script must contain,
 such as `<@`. A match without a stem is not a mention.
+
+A mention's "sign" is its `@` or `!`, and its "name" says whom it notifies, such as `here` or a user's ID.
 """
 
 from __future__ import annotations
@@ -28,10 +30,17 @@ _EVERYONE = ("channel", "everyone", "group", "here")
 # The JSON escape of an ASCII character, such as \u0040 for `@`.
 _ASCII_ESCAPE = re.compile(rb"\\u00[0-7][0-9A-Fa-f]")
 _MAX_NAMES = 32
-"""If an output mentions more names, the copy of the event loses every mention."""
+"""If an output mentions more names than this, all mentions are removed from the copy of the event."""
 
-# This finds the `!` or `@` that starts a mention in JSON text, also in the encodings that scripts commonly decode.
-_SIGN = r"(?:[!@](?:(?<![a-z0-9].)|(?<=\\[a-z].)|(?<=\\u.....)|(?<=%...))|%21|%40|\\\\u00(?:21|40)|&#(?:33|64);)"
+# A mention's sign in JSON text, also in the encodings that scripts commonly decode.
+_SIGN = (
+    r"(?:[!@](?:"
+    r"(?<![a-z0-9].)"  # A plain sign must not follow a letter or digit, as in an email address,
+    r"|(?<=\\[a-z].)|(?<=\\u.....)|(?<=%...))"  # unless that character ends an escape, such as \n, \u00a0 or %20.
+    r"|%21|%40"  # URL encoding.
+    r"|\\\\u00(?:21|40)"  # An escape in JSON that is nested in a JSON string.
+    r"|&#(?:33|64);)"  # An HTML entity.
+)
 
 
 class Authorship:
@@ -42,16 +51,16 @@ class Authorship:
 
     def __init__(self, script: Script, given: ScriptInput) -> None:
         self._source = "\n".join([script.code, *script.variables.values()]).lower()
-        self._contains = cache(self._source.__contains__)
+        self._source_contains = cache(self._source.__contains__)
         self._given = given
         # The mentions that the script wrote in its second run, or None if it needed no second run.
         self._confirmed: set[str] | None = None
 
     async def confirm_mentions(self, message: object, pattern: re.Pattern[str], run: RunScript) -> None:
-        """Run the script again if the event could have supplied one of the mentions that the script contains."""
+        """Run the script again if its output, `message`, has a mention that is in both the script and the event."""
         names = set()
         for mention in _find_mentions(message, pattern):
-            if self._contains(mention["stem"].lower()):
+            if self._source_contains(mention["stem"].lower()):
                 names.add(_name(mention))
         if names and (copy := _without_mentions(self._given, names)):
             outcome = (await run(copy)).outcome
@@ -63,7 +72,7 @@ class Authorship:
         return word in self._words
 
     def wrote(self, word: str) -> bool:
-        """Return whether a field's name or value can only have come from the script."""
+        """Return whether a word is in the script, and is not a whole key or string value in the event."""
         return self.names(word) and not any(json.dumps(word).encode() in text for text in self._event_texts)
 
     def copied_mentions(self, text: str, pattern: re.Pattern[str]) -> list[re.Match[str]]:
@@ -74,13 +83,15 @@ class Authorship:
         """Rewrite the copied mentions, so that they look the same but send no notification."""
         pieces, end = [], 0
         for match in self.copied_mentions(text, pattern):
-            sign = text[match.start()]
-            pieces += [text[end : match.start()], "&lt;" if sign == "<" else sign + WORD_JOINER]
+            first = text[match.start()]
+            replacement = "&lt;" if first == "<" else first + WORD_JOINER
+            pieces += [text[end : match.start()], replacement]
             end = match.start() + 1
         return "".join([*pieces, text[end:]])
 
     def _is_own(self, mention: re.Match[str]) -> bool:
-        return self._contains(mention["stem"].lower()) and (self._confirmed is None or _key(mention) in self._confirmed)
+        is_in_script = self._source_contains(mention["stem"].lower())
+        return is_in_script and (self._confirmed is None or _key(mention) in self._confirmed)
 
     @cached_property
     def _words(self) -> frozenset[str]:
@@ -88,9 +99,10 @@ class Authorship:
 
     @cached_property
     def _event_texts(self) -> list[bytes]:
+        """The event's payload, parameters and metadata as JSON texts, prepared for a search."""
         given = self._given
         context = json.dumps([given.event_type, describe_event(given)]).encode()
-        # Without escaped quotes, a quoted word is a whole string.
+        # Replace escaped quotes, so that a search for `"word"` finds only a whole string.
         return [_unescape(text).replace(rb"\"", b"'") for text in (given.payload, given.params or b"", context)]
 
 
@@ -100,12 +112,13 @@ def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None
     endings = [re.escape(name).replace("_", r"\\*_") for name in sorted(names)]
     if len(names) > _MAX_NAMES:
         endings = [""]  # This matches after every sign.
-    # A script can join a mention of everyone from two fields, or by removing the markup between its parts. An
-    # incomplete one, such as `@he`, is therefore removed too.
-    starts: set[str] = set()
+    # A script can assemble `@here` from two fields, or by removing the markup between its parts. Each prefix of a name
+    # in `_EVERYONE` is therefore removed too, such as `@he` or a lone `@`.
+    prefixes: set[str] = set()
     for word in names.intersection(_EVERYONE):
-        starts.update(word[:end] for end in range(len(word)))
-    endings += [f"(?<!!!){start}(?![a-z0-9!])" for start in sorted(starts)]
+        prefixes.update(word[:end] for end in range(len(word)))
+    # The prefix must end its word. The pattern also skips repeated exclamation marks.
+    endings += [f"(?<!!!){prefix}(?![a-z0-9!])" for prefix in sorted(prefixes)]
     # A match is a mention's sign, or the start of Telegram's `tg://user` link. It is replaced with `~`.
     pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)".encode(), re.IGNORECASE)
     context = json.dumps([given.event_type, given.event_id, given.forwarded]).encode()
@@ -125,7 +138,7 @@ def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None
 
 
 def _unescape(text: bytes) -> bytes:
-    """Give each ASCII character in JSON text its usual spelling, so that a search needs no parsing."""
+    """Undo the needless escapes of ASCII characters in JSON text, so that a search needs no parsing."""
     # NUL, which JSON never contains, stands in for an escaped backslash.
     text = text.replace(rb"\\", b"\0").replace(rb"\/", b"/")
     return _substitute(_ASCII_ESCAPE, _usual_spelling, text).replace(b"\0", rb"\\")
@@ -137,7 +150,7 @@ def _usual_spelling(escape: bytes) -> bytes:
 
 
 def _substitute(pattern: re.Pattern[bytes], replacement: Callable[[bytes], bytes], text: bytes) -> bytes:
-    """Replace each match, like `re.sub`, which would need about 100 bytes of memory per match."""
+    """Replace each match. `re.sub` does the same, but needs about 100 bytes of memory per match."""
     result, end = bytearray(), 0
     for match in pattern.finditer(text):
         result += text[end : match.start()] + replacement(match[0])
@@ -153,13 +166,13 @@ def _find_mentions(value: object, pattern: re.Pattern[str]) -> Iterator[re.Match
 
 
 def _name(mention: re.Match[str]) -> str:
-    """Return whom a mention means, as the event would spell it."""
+    """Return a mention's name, in lowercase and without its sign or Markdown escapes, to search for in the event."""
     stem = mention["stem"].lower().lstrip("<!@")
     return stem if stem in _EVERYONE else mention[0].lower().lstrip("<!@").replace("\\", "").rstrip("_")
 
 
 def _key(mention: re.Match[str]) -> str:
-    """Identify a mention, whatever its case and Markdown."""
+    """Return a key for comparing mentions, which ignores case, backslashes and underscores."""
     return mention[0].lower().replace("\\", "").replace("_", "")
 
 
