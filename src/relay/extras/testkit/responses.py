@@ -56,7 +56,7 @@ async def perform(reply: Reply, acknowledger: Acknowledger, scope: Scope, receiv
             if not await _wait_for_disconnect(reply.seconds, receive):
                 await send_response(reply.response, send)
         case LargeBody():
-            await _stream(reply.status, _BINARY, reply.size, _flood(reply.size), send)
+            await _stream(reply.status, _BINARY, reply.size, _filler_chunks(reply.size), send)
         case GzipBomb():
             await _stream(reply.status, _GZIP, _bomb_size(reply.mebibytes), _bomb(reply.mebibytes), send)
         case Trickle():
@@ -109,7 +109,7 @@ async def _stream(status: int, headers: HeaderLines, size: int, chunks: Iterator
     await send({"type": "http.response.body"})
 
 
-def _flood(size: int) -> Iterator[bytes]:
+def _filler_chunks(size: int) -> Iterator[bytes]:
     for start in range(0, size, len(_CHUNK)):
         yield _CHUNK[: size - start]
 
@@ -129,12 +129,12 @@ async def _reset(reply: Reset, send: Send, transport: asyncio.Transport) -> None
         length = (b"content-length", b"%d" % len(_CHUNK))
         await send({"type": "http.response.start", "status": reply.status, "headers": [*_BINARY, length]})
         await send({"type": "http.response.body", "body": _CHUNK[:1024], "more_body": True})
-        await _flushed(transport)
+        await _wait_for_flush(transport)
     transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
     await send(_ABORT)
 
 
-async def _flushed(transport: asyncio.Transport) -> None:
+async def _wait_for_flush(transport: asyncio.Transport) -> None:
     """Wait up to a second for the write buffer to drain."""
     for _ in range(100):
         if transport.is_closing() or transport.get_write_buffer_size() == 0:

@@ -1,6 +1,7 @@
 """Provide code snippets that verify an endpoint's signatures.
 
-`python -m scripts.generate_docs` extracts the files in `receivers` from the documentation, where tests run them.
+The templates are in the `receivers` directory. `python -m scripts.generate_docs` extracts them from the documentation,
+where tests run them.
 
 A "profile" is one of the built-in signature formats, such as Stripe's. An endpoint with `hmac` has a custom format.
 """
@@ -23,7 +24,7 @@ SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
 OWN_SECRET_PLACEHOLDER = "YOUR_SECRET"  # noqa: S105 - an imported secret has no prefix
 
 _SAFE_SECRET = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
-_LANGUAGES = {
+_TITLES = {
     "py": "Python",
     "js": "Node",
     "go": "Go",
@@ -77,7 +78,7 @@ class _Endpoint(Protocol):
 
 
 def has_vendors_secret(endpoint: _Endpoint) -> bool:
-    """Return whether the endpoint's own secret may be a copy of its source's, which no page shows."""
+    """Return whether the endpoint's secret may be a copy of its vendor source's secret, which no page shows."""
     return endpoint.sign_as_vendor and endpoint.signature in VENDOR_PROFILES.values()
 
 
@@ -86,7 +87,7 @@ def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> 
     if not DRIVERS[endpoint.transport].is_webhook:
         return []
     if endpoint.hmac:
-        # The profile's libraries can reject an imported secret, so only the endpoint's own format has samples.
+        # Show only the custom format. The secret may have been imported, and the profile's libraries could reject it.
         secret = OWN_SECRET_PLACEHOLDER if secret == SECRET_PLACEHOLDER else secret
         return [
             Snippet("Python", python_code(endpoint.hmac, secret)),
@@ -98,7 +99,7 @@ def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> 
     samples = []
     for language in ("py", "js"):
         template = _read(f"ed25519.{language}.txt")
-        samples.append(Snippet(_LANGUAGES[language], template.replace("whpk_…", key).replace("ep_…", endpoint_id)))
+        samples.append(Snippet(_TITLES[language], template.replace("whpk_…", key).replace("ep_…", endpoint_id)))
     return samples
 
 
@@ -114,16 +115,19 @@ def snippets(profile: str, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:
 
 
 def _manual_snippets(secret: str) -> Iterator[Snippet]:
-    for language, title in _LANGUAGES.items():
+    for language, title in _TITLES.items():
         yield Snippet(title, _read(f"by-hand.{language}.txt").replace(SECRET_PLACEHOLDER, secret))
 
 
 def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:
+    """Yield a sample for each of the profile's libraries. Its call is one line of the `libraries` template."""
     assignments = {"py": f'secret = "{secret}"', "js": f'const secret = "{secret}";'}
-    for language, imports, start in _LIBRARIES[profile]:
-        call = next(line for line in _read(f"libraries.{language}.txt").splitlines() if line.startswith(start))
-        lines = (imports, "", assignments[language], "", _USAGE[language], call.partition(" //")[0])
-        yield Snippet(_LANGUAGES[language], "\n".join(lines))
+    for language, import_line, call_prefix in _LIBRARIES[profile]:
+        template_lines = _read(f"libraries.{language}.txt").splitlines()
+        call = next(line for line in template_lines if line.startswith(call_prefix))
+        call_without_comment = call.partition(" //")[0]
+        lines = (import_line, "", assignments[language], "", _USAGE[language], call_without_comment)
+        yield Snippet(_TITLES[language], "\n".join(lines))
 
 
 @cache

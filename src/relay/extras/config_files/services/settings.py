@@ -1,4 +1,4 @@
-"""The `settings` section: the tenant's fields that the API can both show and change."""
+"""Export and plan a configuration file's `settings` section: the tenant's fields that the API can show and change."""
 
 from __future__ import annotations
 
@@ -44,31 +44,36 @@ def _default_settings(ctx: Context, tenant: TenantRow) -> Fields:
 
 
 def _settings(tenant: TenantRow) -> Fields:
+    """Return all settings as JSON values, including `limits`."""
     fields = TenantShown.of(tenant).model_dump(mode="json", include=TenantChange.model_fields.keys() - _IDENTITY)
     if fields["endpoint_defaults"] is not None:
-        # An omitted default would keep its value in the tenant that the export is applied to.
+        # List unset defaults as null. An omitted one would keep its value wherever the export is applied.
         fields["endpoint_defaults"] = dict.fromkeys(FIELDS_WITH_DEFAULTS) | fields["endpoint_defaults"]
     return fields
 
 
 async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) -> TenantConfig:
-    """Plan the change and return the resulting settings. Only the fields that differ need a permission."""
+    """Add a step to `plan` if the file's settings, `given`, differ from the tenant's. Return the resulting settings.
+
+    The caller needs permission only for the fields that differ.
+    """
     for name in _IDENTITY:
         if name in given:
             raise invalid_field(name, "This field identifies the tenant. Set it with `relay admin tenants update`.")
     defaults = _default_settings(ctx, tenant)
-    parts = {name: defaults[name] or {} for name in _MERGED}
-    given = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), defaults, parts)
-    config = with_fields(ctx, tenant.config, parse_body(TenantChange, given))
+    nested_defaults = {name: defaults[name] or {} for name in _MERGED}
+    # If the file omits a field that is not at its default, the plan either resets the field or reports it.
+    wanted = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), defaults, nested_defaults)
+    config = with_fields(ctx, tenant.config, parse_body(TenantChange, wanted))
     old, new = _settings(tenant), _settings(replace(tenant, config=config))
-    if names := [name for name in differing(old, new) if name in given]:
-        require_changeable(ctx, names)
-        if "limits" in names:
+    changed_names = [name for name in differing(old, new) if name in wanted]
+    if changed_names:
+        require_changeable(ctx, changed_names)
+        if "limits" in changed_names:
             require_scope(ctx.caller, Scope.OPERATOR)
-        change = parse_body(TenantChange, {name: given[name] for name in names})
-        plan.add(
-            "change", ("settings",), lambda client: change_tenant(client, tenant.id, change), diff(old, new, names)
-        )
+        change = parse_body(TenantChange, {name: wanted[name] for name in changed_names})
+        differences = diff(old, new, changed_names)
+        plan.add("change", ("settings",), lambda client: change_tenant(client, tenant.id, change), differences)
         if tenant.config.restrict_customer_keys and not config.restrict_customer_keys:
             plan.warnings.append(
                 "This lifts the restrictions on customers' API keys. To keep them, set `restrict_customer_keys: true`."

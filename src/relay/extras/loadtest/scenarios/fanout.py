@@ -100,17 +100,18 @@ def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment)
             for _ in range(plan.workers)
         ]
         before = env.postgres_seconds()
-        lines = [worker.read_json() for worker in workers]
-        postgres = env.postgres_seconds() - before
-    done, closed = (sum(int(line[key]) for line in lines) for key in ("done", "closed"))
+        results = [worker.read_json() for worker in workers]
+        postgres_seconds = env.postgres_seconds() - before
+    done = sum(int(result["done"]) for result in results)
+    closed = sum(int(result["closed"]) for result in results)
     if (done, closed) != (shape.deliveries, shape.events):
         raise RuntimeError(
             f"unexpected totals: {done} of {shape.deliveries} deliveries were recorded, and {closed} of "
             f"{shape.events} receipts were closed"
         )
-    clock = max(float(line["seconds"]) for line in lines)
-    cpu_seconds = sum(float(line["cpu_seconds"]) for line in lines)
-    return AckCost(*(round(seconds / done * 1e6, 1) for seconds in (clock, cpu_seconds, postgres)))
+    clock_seconds = max(float(result["seconds"]) for result in results)
+    cpu_seconds = sum(float(result["cpu_seconds"]) for result in results)
+    return AckCost(*(round(seconds / done * 1e6, 1) for seconds in (clock_seconds, cpu_seconds, postgres_seconds)))
 
 
 def text(report: FanOutReport) -> str:

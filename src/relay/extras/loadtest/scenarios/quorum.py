@@ -82,15 +82,15 @@ class QuorumReport:
 
 def run(plan: QuorumPlan, on_progress: ProgressCallback) -> QuorumReport:
     """Measure all three cases. Raise `RuntimeError` if a child process fails."""
-    busy = os.getloadavg()[0]
+    load_average = os.getloadavg()[0]
     with bench_environment(on_progress, servers=SERVERS, quorum=QUORUM) as env:
         on_progress("baseline: replicated commits without Relay")
         floor = asyncio.run(_measure_baseline(plan, env))
         on_progress("sending events that must be stored on one server")
-        alone = asyncio.run(measure(_load(plan, 1), env))
+        alone = asyncio.run(measure(_load(plan, quorum=1), env))
         on_progress(f"sending events that must be stored on {QUORUM} of {SERVERS} servers")
-        quorum = asyncio.run(measure(_load(plan, QUORUM), env))
-    return QuorumReport(plan, busy, os.cpu_count() or 1, floor, alone, quorum)
+        quorum = asyncio.run(measure(_load(plan, quorum=QUORUM), env))
+    return QuorumReport(plan, busy=load_average, cores=os.cpu_count() or 1, floor=floor, alone=alone, quorum=quorum)
 
 
 def _load(plan: QuorumPlan, quorum: int) -> LoadSpec:

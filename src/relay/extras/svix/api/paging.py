@@ -15,7 +15,7 @@ from relay.extras.svix.api.models import Query
 MAX_LIMIT = 250
 
 
-def _unsigned(number: int) -> int:
+def _reject_negative(number: int) -> int:
     if number < 0:
         raise PydanticCustomError("int_parsing", "Input should not be negative")
     return number
@@ -52,12 +52,12 @@ class Page:
 class ListQuery(Query):
     """The paging parameters of a list."""
 
-    limit: Annotated[int, Field(le=MAX_LIMIT), AfterValidator(_unsigned)] = 50
+    limit: Annotated[int, Field(le=MAX_LIMIT), AfterValidator(_reject_negative)] = 50
     iterator: Annotated[str, Field(max_length=257, pattern=r"^[a-zA-Z0-9\-_.:/]+$")] | None = None
     order: Literal["ascending", "descending"] | None = None
 
     def page(self, prefix: str | tuple[str, ...] = "", *, ascending: bool) -> Page:
-        """Return the requested page. `prefix` is that of the list's ids, and `ascending` is its default order."""
+        """Return the requested page. The list's ids start with `prefix`, and `ascending` is its default order."""
         start = None if self.iterator is None else self.iterator.removeprefix("-")
         if start is not None and not start.startswith(prefix):
             raise invalid(("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list.")

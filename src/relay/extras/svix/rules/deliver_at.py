@@ -1,7 +1,7 @@
 """Recognize a `deliverAt` that asks for no wait, even if it is not an RFC 3339 time.
 
-Releases before 0.5.0 ignored the field, so programs send it in any format. A value passes only if it is empty, or if
-every reading of it is in the past.
+Releases before 0.5.0 ignored the field, so programs send it in any format. A value asks for no wait if it is empty,
+or if every possible interpretation of it is in the past.
 """
 
 from __future__ import annotations
@@ -11,13 +11,14 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta, timezone
 
 _MAX_LENGTH = 100
-# The time zone in which any date and time comes last.
+# The westernmost time zone. A local time that has passed there has passed everywhere.
 _LAST_ZONE = timezone(timedelta(hours=-12))
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 
 # Placeholders for no time, such as `null`, `-1` and `0000-00-00 00:00:00`.
 _EMPTY = re.compile(r"null|none|nil|undefined|-\d+|[-0:.tz ]*")
-# Seconds since 1979, or a smaller unit. Any other number may be a delay, or a date without separators.
+# A Unix time from mid-1979 on. The first group is the seconds, and each further three digits are a smaller unit, such
+# as milliseconds. Any other number may be a delay, or a date without separators.
 _UNIX_TIME = re.compile(r"([3-9]\d{8}|\d{10})(\d{3})*(\.\d+)?")
 # A time with an optional offset, such as `t12:30:05.5+02:00`. Its numbers must not be read as part of the date.
 _TIME_OF_DAY = re.compile(r"t?\d\d?:\d\d(:\d\d([.,]\d+)?)? ?((gmt|utc)?[+-]\d\d(:?\d\d)?)?")
@@ -35,13 +36,19 @@ def asks_for_no_wait(value: object, now: datetime) -> bool:
     try:
         time = datetime.fromisoformat(text.upper())
     except ValueError:
-        today = now.astimezone(_LAST_ZONE).timetuple()[:3]
-        return max(_possible_dates(text), default=today) < today
+        # Compare only the dates. Text without a recognizable date counts as today, which is not in the past.
+        local_now = now.astimezone(_LAST_ZONE)
+        today = (local_now.year, local_now.month, local_now.day)
+        latest_date = max(_possible_dates(text), default=today)
+        return latest_date < today
     return time.replace(tzinfo=time.tzinfo or _LAST_ZONE) <= now
 
 
 def _possible_dates(text: str) -> Iterator[tuple[int, int, int]]:
-    """Yield each year, month and day that a text with a four-digit year can mean. A missing part is the latest."""
+    """Yield each (year, month, day) that the text can mean. It must have a four-digit year.
+
+    For example, `03/04/2026` is March 4 or April 3. `2026` and `2026-03` both count as the last day of that year.
+    """
     numbers = re.findall(r"\d+", _TIME_OF_DAY.sub(" ", text))
     named_months = [number for number, name in enumerate(_MONTHS, 1) if name in text]
     years = [int(number) for number in numbers if len(number) == len("yyyy")]

@@ -33,7 +33,8 @@ PAGE_SIZE = 50
 MAX_GROUPS = 50
 
 _REASON_CHOICES = (("", "Any"), *((reason.value, wording.error_label(reason)) for reason in DeadReason))
-_FAILED_ATTEMPTS = (DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE)
+# For these reasons, the last attempt's error says more than the reason does.
+_REASONS_WITH_ERROR = (DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE)
 # `by=endpoint` in the URL shows the groups, and `groups` holds the cursor of a later page of them.
 _BY = "by"
 _GROUPS = "groups"
@@ -42,7 +43,11 @@ _MAX_CURSOR_CHARACTERS = 300
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterGroup:
-    """A summary of the dead letters with the same endpoint and reason. `more` is true if `count` was capped."""
+    """A summary of the dead letters with the same endpoint name and reason.
+
+    `consumer` is the endpoint's name, and `label` is the text to show for it. `more` is true if `count` was capped.
+    `listing` is a filter that selects the group, for its link and its actions.
+    """
 
     consumer: str | None
     label: str
@@ -57,7 +62,11 @@ class DeadLetterGroup:
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterRow:
-    """A row in the list of dead letters. `label` names its endpoint, and `cause` is its most specific error code."""
+    """A row in the list of dead letters.
+
+    `label` names its endpoint, and `cause` is its most specific error code. `listing` is a filter that selects this
+    dead letter, for its actions.
+    """
 
     letter: DeadLetterShown
     label: str
@@ -72,7 +81,10 @@ def _reason_filter(reason: DeadReason) -> str:
 
 
 def _merge_groups(listed: Iterable[DeadGroupShown], labels: Mapping[str | None, str]) -> list[DeadLetterGroup]:
-    """Combine dead-letter counts that have the same endpoint name and reason, and sort them newest first."""
+    """Combine the groups that have the same endpoint name and reason, and sort them newest first.
+
+    A removed endpoint can have the same name as a current one, and a filter selects endpoints by name.
+    """
     by_key: dict[tuple[str | None, DeadReason], list[DeadGroupShown]] = {}
     for group in listed:
         by_key.setdefault((group.consumer, group.reason), []).append(group)
@@ -112,7 +124,7 @@ async def dead_letter_rows(client: Client, letters: Sequence[DeadLetterShown]) -
 
 
 def _row(letter: DeadLetterShown, label: str) -> DeadLetterRow:
-    error = wording.error_code(letter.last_error) if letter.reason in _FAILED_ATTEMPTS else ""
+    error = wording.error_code(letter.last_error) if letter.reason in _REASONS_WITH_ERROR else ""
     only_this_letter = {
         "receipt_id": letter.receipt_id,
         "consumer": letter.consumer or "",
@@ -134,12 +146,14 @@ async def show_dead_letters(visit: PageVisit) -> Response:
     own, which are the ones that a bulk action would affect.
     """
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
-    is_own = not visit.spans_customers or listing.given or listing.cursors
+    is_own_only = not visit.spans_customers or bool(listing.given) or bool(listing.cursors)
     if visit.query(_BY) not in {None, "endpoint"}:
         raise bad_filter(_BY, "Use `endpoint`, or omit the parameter.")
     if (visit.query(_BY) or visit.query(_GROUPS)) and not listing.given:
         return await _show_groups(visit, listing)
-    return await _show_list(visit, visit.client, listing) if is_own else await show_all_customers(visit)
+    if is_own_only:
+        return await _show_list(visit, visit.client, listing)
+    return await show_all_customers(visit)
 
 
 async def _show_groups(visit: PageVisit, listing: ListRequest) -> Response:
@@ -169,15 +183,16 @@ async def show_all_customers(visit: PageVisit) -> Response:
     return await _show_list(visit, client, listing, tenant=ALL_TENANTS)
 
 
-async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **scope: str) -> Response:
-    """Show a page of dead letters. `scope` is `tenant="*"` to include all customers, and is otherwise empty."""
+async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **tenant_filter: str) -> Response:
+    """Show a page of dead letters. `tenant_filter` is `tenant="*"` to include all customers, or else empty."""
     result, errors = DeadLetterPage(data=[], next_cursor=None), {}
     try:
-        result = await list_dead_letters(client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, **scope))
+        result = await list_dead_letters(client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, **tenant_filter))
     except ProblemError as rejection:
         errors = filter_errors(rejection, FIELDS)
-    is_own = visit.caller.is_organization and not scope
-    pages = replace(listing, fields={**listing.fields, SCOPE: "own" if is_own else ""})
+    # The links to other pages need `scope=own` to keep an organization's customers out of the list.
+    omits_customers = visit.caller.is_organization and not tenant_filter
+    link_base = replace(listing, fields={**listing.fields, SCOPE: "own" if omits_customers else ""})
     letters = await dead_letter_rows(client, result.data)
     return visit.page(
         "dead_letters/list.html",
@@ -187,8 +202,8 @@ async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **s
         errors=errors,
         letters=letters,
         endpoint_labels={row.letter.consumer: row.label for row in letters if row.letter.consumer},
-        customers=await label_tenants(client, {letter.tenant for letter in result.data}) if scope else None,
-        links=PageLinks() if errors else pages.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),
+        customers=await label_tenants(client, {letter.tenant for letter in result.data}) if tenant_filter else None,
+        links=PageLinks() if errors else link_base.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),
         reasons=_REASON_CHOICES,
         event_types=await event_type_names(visit),
     )

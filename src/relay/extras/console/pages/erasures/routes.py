@@ -51,7 +51,8 @@ async def show_form(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 async def create_erasure(visit: PageVisit) -> Response:
     try:
         new = parse_body(erasure.ErasureNew, {"subject": visit.form.text("subject").strip()})
-        # The form offers one organization, so an operator's `*` must not mean every tenant.
+        # `covers` is `*` for the organization and all its customers. Select the organization, because an operator's `*`
+        # would otherwise mean every tenant.
         client = replace(visit.client, selected_tenant=visit.client.caller.tenant)
         created = await erasure.create_erasure(client, new, visit.form.text("covers"))
     except ProblemError as rejection:

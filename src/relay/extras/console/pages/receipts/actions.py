@@ -1,7 +1,8 @@
 """Re-drive or resend an event, discard its dead letters, or acknowledge, cancel or send one delivery.
 
-Each action has a confirmation page that lists the affected deliveries, although resending a failed event needs none. A
-discard skips dead letters created after that page was rendered. Submitting a form twice has no further effect.
+Each action has two handlers: `confirm_*` shows a page that lists the affected deliveries, and the other handles that
+page's form. A failed event can also be resent without confirmation. A discard skips dead letters created after the page
+was rendered. Submitting a form twice has no further effect.
 
 Here, `redrive` retries deliveries that have not succeeded, and `resend` repeats finished ones. The user sees both as
 "Resend". `consumer` is the name of the selected endpoint, or None for all of them.
@@ -81,7 +82,8 @@ class ActionPreview:
     more_unaffected: int
 
 
-def _completion(delivery: DeliveryShown) -> str:
+def _describe_finished(delivery: DeliveryShown) -> str:
+    """Describe a delivery whose status is `delivered`: it was acknowledged, canceled or replaced."""
     return "already acknowledged" if delivery.state == "delivered" else state_text(as_json(delivery))
 
 
@@ -98,10 +100,10 @@ def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[st
             affected.append(DeliveryEffect(delivery, effect))
         else:
             unaffected.append(DeliveryEffect(delivery, _redrive_skip_reason(delivery, consumer)))
-    return _plan(affected, unaffected)
+    return _truncated_preview(affected, unaffected)
 
 
-def _plan(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> ActionPreview:
+def _truncated_preview(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> ActionPreview:
     return ActionPreview(
         tuple(affected[:MAX_LISTED]),
         tuple(unaffected[:MAX_LISTED]),
@@ -131,7 +133,7 @@ def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
     if consumer not in (None, delivery.consumer):
         return "not selected"
     if delivery.status == "delivered":
-        return _completion(delivery)
+        return _describe_finished(delivery)
     if _has_no_endpoint(delivery):
         return "endpoint removed"
     if delivery.status == "in_flight":
@@ -177,7 +179,7 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> A
             unaffected.append(DeliveryEffect(delivery, reason))
         elif consumer is None and is_withdrawn(as_json(delivery)):
             # A user canceled it or a newer event replaced it, so it is sent only if it is selected.
-            reason = f"{_completion(delivery)}; select it on the event's page to send it"
+            reason = f"{_describe_finished(delivery)}; select it on the event's page to send it"
             unaffected.append(DeliveryEffect(delivery, reason))
         elif len(affected) == MAX_LISTED:
             unaffected.append(DeliveryEffect(delivery, "select it on the event's page to resend it"))
@@ -185,7 +187,7 @@ def resend_plan(receipt: ReceiptShown, consumer: str | None, now: datetime) -> A
             affected.append(DeliveryEffect(delivery, f"still scheduled for {format_timestamp(delivery.scheduled_for)}"))
         else:
             affected.append(DeliveryEffect(delivery, _send_time(delivery, None)))
-    return _plan(affected, unaffected)
+    return _truncated_preview(affected, unaffected)
 
 
 async def confirm_resend(visit: PageVisit) -> Response:
@@ -213,7 +215,7 @@ def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
             affected.append(DeliveryEffect(delivery, _discard_effect(delivery)))
         else:
             unaffected.append(DeliveryEffect(delivery, _discard_skip_reason(delivery, consumer)))
-    return _plan(affected, unaffected)
+    return _truncated_preview(affected, unaffected)
 
 
 def _discard_effect(delivery: DeliveryShown) -> str:
@@ -226,7 +228,7 @@ def _discard_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
         return "not selected"
     if delivery.status == "dead":
         return "already discarded"
-    return _completion(delivery) if delivery.status == "delivered" else "still in progress"
+    return _describe_finished(delivery) if delivery.status == "delivered" else "still in progress"
 
 
 async def confirm_discard(visit: PageVisit) -> Response:
@@ -236,8 +238,8 @@ async def confirm_discard(visit: PageVisit) -> Response:
     # The dry run supplies the cutoff time, from the service's clock.
     counted = (await discard_dead_letters(visit.client, dry_run)).result
     # Read the receipt again, so that the page lists every dead letter created before the cutoff.
-    until, plan = counted.as_of, discard_plan(await _receipt(visit), consumer)
-    return await _confirm(visit, receipt, consumer, "discard", plan, until)
+    plan = discard_plan(await _receipt(visit), consumer)
+    return await _confirm(visit, receipt, consumer, "discard", plan, until=counted.as_of)
 
 
 async def discard(visit: PageVisit) -> Response:
@@ -265,12 +267,12 @@ async def confirm_ack(visit: PageVisit) -> Response:
     affected, unaffected = [], []
     for delivery in receipt.deliveries:
         if delivery.status == "delivered":
-            unaffected.append(DeliveryEffect(delivery, _completion(delivery)))
+            unaffected.append(DeliveryEffect(delivery, _describe_finished(delivery)))
         elif delivery == selected:
             affected.append(DeliveryEffect(delivery, "acknowledged manually and not sent again"))
         else:
             unaffected.append(DeliveryEffect(delivery, "not selected"))
-    return await _confirm(visit, receipt, consumer, "ack", _plan(affected, unaffected))
+    return await _confirm(visit, receipt, consumer, "ack", _truncated_preview(affected, unaffected))
 
 
 async def ack(visit: PageVisit) -> Response:
@@ -281,10 +283,13 @@ async def ack(visit: PageVisit) -> Response:
     return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "acked")
 
 
-def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]) -> ActionPreview:
-    """Preview an action on the pending delivery to one endpoint. A removed endpoint may have had the same name."""
+def _pending_delivery_plan(
+    receipt: ReceiptShown, consumer: str | None, effect: Callable[[DeliveryShown], str]
+) -> ActionPreview:
+    """Preview an action on the pending delivery to one endpoint. `effect` describes the action's result."""
     named = [delivery for delivery in receipt.deliveries if delivery.consumer == consumer]
     pending = [delivery for delivery in named if delivery.status == "pending"]
+    # A removed endpoint may have had the same name, so prefer an existing endpoint.
     selected = min(pending, key=_has_no_endpoint, default=None)
     affected, unaffected = [], []
     for delivery in receipt.deliveries:
@@ -294,13 +299,13 @@ def _waiting_plan(receipt: ReceiptShown, consumer: str | None, effect: Callable[
             unaffected.append(DeliveryEffect(delivery, "not selected"))
         else:
             unaffected.append(DeliveryEffect(delivery, "not waiting"))
-    return _plan(affected, unaffected)
+    return _truncated_preview(affected, unaffected)
 
 
 async def confirm_cancel(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     receipt, consumer = await _load_selection(visit)
-    plan = _waiting_plan(receipt, consumer, lambda _: "no more attempts")
+    plan = _pending_delivery_plan(receipt, consumer, lambda _: "no more attempts")
     return await _confirm(visit, receipt, consumer, "cancel", plan)
 
 
@@ -319,12 +324,14 @@ def _send_now_effect(delivery: DeliveryShown) -> str:
 async def confirm_send_now(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.SUPPORT)
     receipt, consumer = await _load_selection(visit)
-    return await _confirm(visit, receipt, consumer, "send-now", _waiting_plan(receipt, consumer, _send_now_effect))
+    plan = _pending_delivery_plan(receipt, consumer, _send_now_effect)
+    return await _confirm(visit, receipt, consumer, "send-now", plan)
 
 
 async def send_now(visit: PageVisit) -> Response:
     result = json.loads((await send_delivery_now(visit.client, *_chosen_delivery(visit))).body)
-    notice = "delivery_due" if result["waiting_for"] in (None, "retry") else "delivery_still_waits"
+    is_due = result["waiting_for"] in (None, "retry")
+    notice = "delivery_due" if is_due else "delivery_still_waits"
     return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), notice)
 
 
@@ -337,8 +344,10 @@ def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:
 async def _confirm(
     visit: PageVisit, receipt: ReceiptShown, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
 ) -> Response:
+    """Render an action's confirmation page. `until` is the cutoff time of a discard."""
     listed = [effect.delivery for effect in (*plan.affected, *plan.unaffected)]
     endpoints = await load_endpoints(visit.client, listed)
+    # An unrouted event matched no endpoint. It has no deliveries, but is itself a dead letter.
     applies_to_unrouted = action == "redrive" or (action == "discard" and receipt.state == "open")
     return visit.page(
         "receipts/confirm.html",
@@ -378,7 +387,7 @@ async def _receipt(visit: PageVisit) -> ReceiptShown:
 
 
 def _idempotency_key(visit: PageVisit, body: BaseModel, suffix: str = "") -> RequestKey:
-    """Derive an idempotency key from the form's one-time token."""
+    """Derive an idempotency key from `once`, the form's one-time token. `suffix` separates one form's requests."""
     token = quote(visit.form.text("once")[:100], safe="") or new_token(visit.deps)
     return request_key(token + suffix, visit.request.url.path.encode(), body.model_dump_json().encode())
 

@@ -20,7 +20,7 @@ _MAX_OFFERED = 1000
 
 
 async def current_event_types(visit: Visit) -> list[EventTypeShown]:
-    """Return the event types to offer in a form."""
+    """Return the event types to offer in a form. If there are too many, add a hint to `visit` that says so."""
     types: list[EventTypeShown] = []
     cursor = None
     while len(types) < _MAX_OFFERED:
@@ -28,7 +28,7 @@ async def current_event_types(visit: Visit) -> list[EventTypeShown]:
         types += listed.data
         if (cursor := listed.next_cursor) is None:
             break
-    else:
+    else:  # The loop stopped at the limit, and more pages remain.
         visit.picker_notes["types"] = f"Only the catalog's first {_MAX_OFFERED:,} types are listed."
     return [event_type for event_type in types if not event_type.archived]
 
