@@ -1,8 +1,11 @@
 """Describe a preview's `impact`: how a change to an endpoint or a schema would have treated recent events.
 
 - An impact's `breakdown` has one part for each endpoint or event type that was tried.
-- `unreached` lists the types of which an endpoint would get no events on its new channels.
-- `unlabeled` counts the events that an endpoint would lose because they have no channels.
+- A part's `checked` counts the sampled events. `current` counts those that are delivered or accepted today.
+- `unreached` lists the event types that an endpoint would not get at all on its new channels.
+- An event is "labeled" if it has channels. `unlabeled` counts, by type, the events that an endpoint would lose because
+  they have none.
+- `coverage` describes the sample, and its `gaps` say what the counts leave out.
 - A producer pins a schema by naming its version in the request, instead of using the newest one.
 """
 
@@ -24,7 +27,7 @@ Effect: TypeAlias = Literal["rejected", "removed", "failed", "added"]
 HARMFUL: tuple[Effect, ...] = ("rejected", "removed", "failed")
 
 _ASSUMES = "Relay assumes that"
-"""Starts each assumption about a producer's pin, so that `pin_assumptions` can find it."""
+"""The first words of every assumption about a producer's pin. `pin_assumptions` recognizes them by this prefix."""
 
 ASSUMES_NO_PIN = f"{_ASSUMES} events from before 0.7.0 did not pin the newest version, because their pins are unknown."
 
@@ -122,6 +125,7 @@ def _describe_sample(impact: Impact) -> str:
     checked += f" of {tenants:,} tenants." if tenants > 1 else "."
     if findings(impact):
         return checked
+    # A part without an endpoint is about a schema.
     subjects = {"routing or scripts" if part["endpoint"] else "schemas" for part in impact["breakdown"]}
     conclusion = f"Found no new problem with {', or with '.join(sorted(subjects))}"
     if impact["coverage"]["gaps"]:
@@ -141,12 +145,15 @@ def assumes_pins(source: str, event_type: str) -> str:
 
 
 def pin_assumptions(impact: Impact) -> list[str]:
-    """Return the assumptions that can hide rejections if they are wrong."""
+    """Return the assumptions about pins. If one is wrong, the preview may have missed rejections."""
     return [text for text in impact["assumptions"] if text.startswith(_ASSUMES)]
 
 
 def predates_channels(impact: Impact) -> bool:
-    """Return whether the only harm is to events without channels, and newer events of each type have them."""
+    """Return whether the change harms only old events, from before their producers began to set channels.
+
+    That is so if all the harmed events lack channels, and each of their types has a newer event with channels.
+    """
     if impact.get("unreached"):
         return False
     without_channels = sum(part["removed"] for part in impact["unlabeled"])
@@ -156,11 +163,13 @@ def predates_channels(impact: Impact) -> bool:
 
 
 def _still_unlabeled(impact: Impact) -> list[str]:
-    """Return the types whose newest event has no channels. A bulk preview lists a type once for each endpoint."""
+    """Return the types whose newest event has no channels."""
+    # A preview of several endpoints has a part per endpoint and type, so first find each type's newest labeled event.
     last_labeled_at: dict[str, str] = {}
     for part in impact["unlabeled"]:
         latest_so_far = last_labeled_at.get(part["type"], "")
         last_labeled_at[part["type"]] = max(latest_so_far, part["last_labeled_at"] or "")
+    # `last_at` is the time of the newest unlabeled event. The times are RFC 3339 strings, so they sort as text.
     types = {part["type"] for part in impact["unlabeled"] if part["last_at"] >= last_labeled_at[part["type"]]}
     return sorted(types)
 

@@ -26,7 +26,7 @@ LIMIT_DESCRIPTIONS = {
 
 
 def wait_reason(delivery: Delivery) -> str | None:
-    """Return a delivery's `waiting_for` for display. Unlike the API's value, it is `disabled` if the endpoint is."""
+    """Return a delivery's `waiting_for` for display. For a disabled endpoint, `paused` becomes `disabled`."""
     reason = delivery.get("waiting_for")
     return DISABLED if reason == PAUSED and delivery.get("endpoint_state") == DISABLED else reason
 
@@ -57,7 +57,7 @@ def blocked_note(endpoint: EndpointShown, resume: str) -> str | None:
         return f"{name} is paused. To continue its deliveries, use {resume}"
     if endpoint["state"] == DISABLED:
         return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
-    limit = endpoint["closed_by"]
+    limit = endpoint["closed_by"]  # The limit that blocks the endpoint until `opens_at`.
     if limit is None:
         return None
     until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""

@@ -72,6 +72,7 @@ _DATABASE_CHECKS = (
     "email",
     "service settings",
 )
+"""The checks that are listed as skipped if this shell has no database access."""
 
 
 async def run_checks(
@@ -79,25 +80,28 @@ async def run_checks(
 ) -> Findings:
     """Run all checks and return their findings in a fixed order.
 
-    `is_local` means that RELAY_URL points to this machine, so no proxy is used. `verify` is httpx's TLS verification
-    option. This function replaces the event loop's default executor.
+    `endpoint` limits the checks of stored data to one endpoint. `is_local` means that RELAY_URL points to this machine,
+    so no proxy is used. `verify` is httpx's TLS verification option. This function replaces the event loop's default
+    executor.
     """
     asyncio.get_running_loop().set_default_executor(DaemonThreadExecutor())
     gateway = asyncio.create_task(_diagnose_gateway(settings, trust_env=not is_local, verify=verify), name="gateway")
     api = open_api(settings, trust_env=not is_local, verify=verify)
+    # Without a database, use the API if the shell sets RELAY_URL or an API key, or if a gateway responds.
     if await _lacks_database(settings) and (names_a_server() or (await gateway).is_relay):
         return await _check_without_database(settings, await gateway, api, endpoint, is_local=is_local)
     findings = await _check_with_database(settings, gateway, endpoint)
     if is_local or settings.database_url is not None:
         return findings
+    # The database was the embedded one, but RELAY_URL is not local, so there may be two installations.
     findings += await _check_remote_too(settings, await gateway, api, endpoint)
-    return tuple(dict.fromkeys(findings))  # Both installations may be the same one, with the same findings.
+    return tuple(dict.fromkeys(findings))  # Remove duplicates, in case they are the same installation.
 
 
 async def _check_remote_too(
     settings: Settings, gateway: GatewayDiagnosis, api: AbstractAsyncContextManager[ApiReader], endpoint: str | None
 ) -> Findings:
-    """Return the problems at RELAY_URL, which may be another installation than the embedded server on this machine."""
+    """Return the problems at RELAY_URL, which may be a different installation from the embedded one."""
     text = (
         f"The database checks describe the embedded server in {settings.data_dir}, which may not be the Relay at "
         f"{settings.url}. To check only that Relay, set RELAY_DATA_DIR to an empty directory."
@@ -106,7 +110,8 @@ async def _check_remote_too(
     if gateway.readiness.get("database") == "ok":
         for finding in await remote.diagnose_through_api(api, endpoint):
             if finding.check == remote.API:
-                # A server that is addressed by its public name needs no key, because its database was checked.
+                # The API could not be read, for example without a key. That is only a warning, because RELAY_URL may
+                # be the public name of this machine, whose database was checked.
                 findings.append(replace(finding, level=Level.WARNING))
             elif finding.level is not Level.OK:
                 findings.append(finding)
@@ -136,25 +141,25 @@ async def _check_without_database(
 
     This shell may lack the service's settings, so a local check that passes is reported as skipped.
     """
-    local: list[Awaitable[Findings]] = [
+    local_checks: list[Awaitable[Findings]] = [
         _in_thread("settings", lambda: machine.diagnose_settings(settings)),
         _diagnose_tls(settings),
         diagnose_broker(settings),
     ]
     not_run = _DATABASE_CHECKS if endpoint is None else (*_DATABASE_CHECKS, "connection test")
     if is_local and not gateway.is_relay:  # A full disk or a port in use may be why the gateway is down.
-        local += [_diagnose_disk(settings), *_port_checks(settings)]
+        local_checks += [_diagnose_disk(settings), *_port_checks(settings)]
     else:
         binds = (settings.bind, settings.metrics_bind, settings.testkit_bind)
         not_run = (*not_run, "disk", *(f"port {bind.port}" for bind in binds))
-    deliveries, *groups = await asyncio.gather(_api_checks(gateway, api, endpoint), *local)
+    api_findings, *groups = await asyncio.gather(_api_checks(gateway, api, endpoint), *local_checks)
     local_findings = [finding for group in groups for finding in group]
     problems = [finding for finding in local_findings if finding.level is not Level.OK]
-    reported = {finding.check for finding in problems}
-    inconclusive = [finding.check for finding in local_findings if finding.check not in reported]
-    names = dict.fromkeys((*not_run, *inconclusive))
+    checks_with_problems = {finding.check for finding in problems}
+    passed = [finding.check for finding in local_findings if finding.check not in checks_with_problems]
+    skipped_names = dict.fromkeys((*not_run, *passed))
     reason = f"Not checked, because this shell lacks the service's settings. {SERVICE_SETTINGS_ADVICE}"
-    return (*gateway.findings, *deliveries, *problems, *(skipped(name, reason) for name in names))
+    return (*gateway.findings, *api_findings, *problems, *(skipped(name, reason) for name in skipped_names))
 
 
 async def _api_checks(
@@ -208,11 +213,11 @@ class _InstallationChecks:
         return (*await _in_thread("settings", lambda: machine.diagnose_settings(running.settings)), *running.findings)
 
     async def tls(self) -> Findings:
-        # This shell's RELAY_CA_FILE may be valid although the dispatchers run without it.
+        # Check the RELAY_CA_FILE that the dispatchers use. This shell's may be valid although they run without it.
         return await _diagnose_tls(replace(self._shell, ca_file=(await self._effective_settings()).ca_file))
 
     async def disk(self, *, after: Awaitable[Findings]) -> Findings:
-        await after  # The size check counts the pending deliveries.
+        await after  # The database checks set `_pending_deliveries`.
         return await _diagnose_disk(self._shell, self._pending_deliveries)
 
     async def gateway(self) -> Findings:
@@ -230,6 +235,7 @@ class _InstallationChecks:
         effective, endpoint = await self._effective_settings(), self._endpoint
         receivers = await diagnose_receivers(database, effective, endpoint, self._has_unknown_settings, vault=vault)
         if endpoint is not None:
+            # A finding's `note` is its short form. A report on one endpoint prints every finding in full.
             return without_notes((*receivers, *await diagnose_limits(database, endpoint)))
         size = await diagnose_size(database, retention_windows(effective))
         self._pending_deliveries = 0 if database.disk is None else database.disk.pending_deliveries

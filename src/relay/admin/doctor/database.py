@@ -126,7 +126,8 @@ def _role(role: str, may_create: bool) -> Finding:
 async def _schema(database: Database) -> Findings:
     try:
         async with database.connection() as connection:
-            if not await is_installed(connection):  # The advice below would harm another program's tables.
+            # Another program's tables may have Relay's names. Rule that out before advising a change of their owner.
+            if not await is_installed(connection):
                 await require_free_names(connection)
     except NotMigrated as error:
         return (failure("schema", str(error)),)
@@ -192,7 +193,10 @@ async def _keys(database: Database, installation: Installation) -> Findings:
 
 
 async def _server_commit(installation: Installation) -> Finding:
-    """Describe the guarantee at quorum 1. Only a session that does not override `synchronous_commit` can see it."""
+    """Describe how durable an accepted event is at quorum 1, which depends on the server's own settings.
+
+    This opens a new session, because a session that overrides `synchronous_commit` cannot see the server's value.
+    """
     try:
         async with installation.database(
             "relay doctor", 1, commits=CommitMode.SERVER_DEFAULT, timeout=STATEMENT_SECONDS

@@ -1,8 +1,7 @@
-"""Buffer commit latencies and counts of attempts and acknowledgments in memory, and write them to the database
-periodically and at shutdown.
+"""Buffer statistics in memory, and write them to the database periodically and at shutdown.
 
-Relay's health reports and charts are calculated from these statistics. Counting never waits for the database, and an
-idle process writes nothing.
+They are commit latencies and counts of attempts and acknowledgments, from which Relay calculates its health reports
+and charts. Counting never waits for the database, and an idle process writes nothing.
 """
 
 from __future__ import annotations
@@ -125,7 +124,7 @@ class StatsBuffer:
             # Update the dead-letter statistics here too, because there may be no dispatcher to do it.
             aggregated = await self._store.aggregate_dead_letters()
             self._has_unrouted = aggregated == AGGREGATION_BATCH_SIZE  # After a full batch, more may remain.
-        # Counts that start during these writes wait for the next flush.
+        # The number of writes is fixed in advance, so that new counts cannot keep this flush running.
         for _ in range(0, len(self._attempts), COUNTS_PER_WRITE):
             await self._flush_attempts()
 

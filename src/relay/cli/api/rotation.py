@@ -40,6 +40,7 @@ def check_single_signature(endpoint: EndpointShown, overlap: float | None, strea
     default.
     """
     warning = endpoint.get("rotation_warning")
+    # The server's warning assumes the default overlap, so rebuild it for the requested one.
     if warning and overlap is not None:
         warning = rotation_warning(
             endpoint["signature"], endpoint["hmac"], overlap, is_overlapping=_is_overlapping(endpoint)

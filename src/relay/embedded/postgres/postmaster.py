@@ -31,7 +31,10 @@ _CONNECT_TIMEOUT_SECONDS = 5.0
 
 @dataclass(frozen=True, slots=True)
 class PidFile:
-    """The contents of `postmaster.pid`. Fields that the server has not written yet are empty."""
+    """The contents of `postmaster.pid`. Fields that the server has not written yet are empty.
+
+    `sockets` is the directory of the server's Unix socket, and `directory` is its data directory.
+    """
 
     pid: int
     sockets: str
@@ -73,14 +76,16 @@ def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
     if not _is_server(process):
         return False
     directory = _data_directory(process)
-    return directory is None or _is_same(directory, cluster)
+    return directory is None or _is_same_directory(directory, cluster)
 
 
 def _is_server(process: ProcessInfo) -> bool:
     """Return whether the process is a PostgreSQL server, as opposed to one of its children or another program."""
-    # If a program has no arguments, its path may have been split at spaces.
-    program = process.name if process.command.endswith(f"/{process.name}") and process.name else process.args[0]
-    return Path(program).name in ("postgres", "postmaster") and not process.command.startswith("postgres:")
+    # The path of a program without arguments may have been split at spaces into several `args`.
+    has_no_arguments = process.command.endswith(f"/{process.name}") and process.name != ""
+    program = process.name if has_no_arguments else process.args[0]
+    is_child = process.command.startswith("postgres:")  # The children have titles such as "postgres: walwriter".
+    return Path(program).name in ("postgres", "postmaster") and not is_child
 
 
 def _is_confirmed_by_socket(process: ProcessInfo, cluster: Path) -> bool:
@@ -91,7 +96,8 @@ def _is_confirmed_by_socket(process: ProcessInfo, cluster: Path) -> bool:
     return (
         pid_file is not None
         and pid_file.pid == process.pid
-        and _is_same(Path(pid_file.directory), cluster)  # A copy of a data directory has the original's pid file.
+        # A copy of a data directory has the original's pid file.
+        and _is_same_directory(Path(pid_file.directory), cluster)
         and is_listening(pid_file.sockets)
     )
 
@@ -109,7 +115,7 @@ def _directory_argument(process: ProcessInfo) -> Path | None:
     return None
 
 
-def _is_same(directory: Path, cluster: Path) -> bool:
+def _is_same_directory(directory: Path, cluster: Path) -> bool:
     try:
         return directory.samefile(cluster)
     except OSError:  # A missing or inaccessible directory cannot be the one in use.
@@ -188,6 +194,7 @@ class Postmaster:
                 os.kill(pid, signal.SIGCONT)
 
     def _check_identity(self) -> None:
+        """Raise `ServerInUse` if the process's data directory is unknown, because it may be another server."""
         process = None if self._child is not None else read_process(self.pid)
         if process is None or _is_confirmed_by_socket(process, self._cluster):
             return
@@ -210,10 +217,16 @@ def find_strays(cluster: Path) -> list[int]:
 
 
 def _is_same_path(directory: Path | None, cluster: Path) -> bool:
-    return directory is not None and directory.name == cluster.name and _is_same(directory.parent, cluster.parent)
+    """Compare two paths by their names and parent directories, so that neither has to exist any longer."""
+    return (
+        directory is not None
+        and directory.name == cluster.name
+        and _is_same_directory(directory.parent, cluster.parent)
+    )
 
 
 def _works_elsewhere(pid: int, cluster: Path) -> bool:
+    """Return whether the server's working directory, which is its data directory, is no longer the one at `cluster`."""
     if not cluster.exists():
         return True
     directory = working_directory(pid)
@@ -226,7 +239,8 @@ def _works_elsewhere(pid: int, cluster: Path) -> bool:
 def find_orphans(cluster_name: str) -> list[int]:
     """Return the pids of child processes that are still running after their server was killed.
 
-    They are identified by the `cluster_name` in their process titles. Children of a running server are excluded.
+    They are identified by PostgreSQL's `cluster_name` setting, which appears in their process titles. Children of a
+    running server are excluded.
     """
     processes = list_processes()
     servers = {process.pid for process in processes if _is_server(process)}

@@ -51,6 +51,7 @@ def _check_nested(value: object, depth: int) -> None:
 
 
 def check_storable(value: dict[str, Any]) -> dict[str, Any]:
+    """Return a JSON object unchanged. Raise `ValueError` if it is too large or deep, or PostgreSQL cannot store it."""
     _check_nested(value, 0)
     try:
         size = len(json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode())
@@ -73,6 +74,7 @@ Address = Annotated[
 
 
 _TOP_LEVEL = [name for name in SETTINGS if name not in LIMITS]
+# The order of the fields in the models. `limits` goes before `events_per_second`, one of the settings that it nests.
 _FIELD_ORDER = ["id", *(field.name for field in fields(TenantConfig)), "created_at", "warnings"]
 _FIELD_ORDER.insert(_FIELD_ORDER.index("events_per_second"), "limits")
 _EXAMPLE_LIMITS: dict[str, Any] = {"events_per_second": 100, "max_endpoints": 20}

@@ -1,4 +1,7 @@
-"""Export attempts as CSV or JSON Lines."""
+"""Export attempts as CSV or JSON Lines.
+
+Each running export holds a concurrency slot. The slots are limited per process, organization and tenant.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ from relay.web.problems import ErrorCode, reject
 
 MEDIA_TYPES = {"csv": "text/csv", "jsonl": "application/x-ndjson"}
 
-# An attempt that an earlier version stored may still contain a token. Consecutive attempts share their URL.
+# A URL that an earlier version stored may still contain a token. The cache helps because attempts share their URLs.
 _masked_url = lru_cache(maxsize=16)(mask_tokens)
 
 
@@ -33,7 +36,8 @@ def _response(row: ExportedAttempt) -> str | None:
     """Return the masked start of a response's body, or a queue's confirmation."""
     if not row.snippet:
         return row.snippet
-    if not (row.status_code or row.is_success):
+    is_from_receiver = row.status_code or row.is_success  # A queue's confirmation has no status code.
+    if not is_from_receiver:
         return None
     return mask_echoes(row.snippet, row.display_url or "")
 
@@ -105,13 +109,14 @@ async def _endpoints_named(ctx: Context, scope: str | AllTenants, name: str) -> 
 
 async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, is_csv: bool) -> AsyncGenerator[bytes]:
     """Take a slot, then yield the file's header and a chunk for each page."""
+    # A restricted caller is a customer with the portal's limited access.
     columns = _PORTAL_COLUMNS if ctx.is_restricted else COLUMNS
-    if not is_csv:  # A new CSV column would break programs that load the file by position.
+    if not is_csv:  # CSV lacks `test`, because a new column would break programs that load the file by position.
         columns = {**columns, "test": lambda row: row.is_test}
     encoder = msgspec.json.Encoder()
     with ctx.deps.export_slots.hold(ctx.caller.actors_tenant, ctx.caller.organization or ctx.tenant):
         yield csv_lines([columns]).encode() if is_csv else b""
         async for page in pages:
-            await ctx.deps.authenticator.reauthenticate(ctx.caller)
+            await ctx.deps.authenticator.reauthenticate(ctx.caller)  # Stop if the credential has been revoked.
             rows = [{name: read(attempt) for name, read in columns.items()} for attempt in page]
             yield csv_lines(row.values() for row in rows).encode() if is_csv else encoder.encode_lines(rows)

@@ -40,35 +40,45 @@ async def reconstruct_requests(
     A request is None if the attempt made none, its data is gone, or the caller cannot see its script's output.
     """
     deps = ctx.deps
-    unknown: list[RequestShown | None] = [None] * len(attempts)
+    no_requests: list[RequestShown | None] = [None] * len(attempts)
     if event is None or event.is_erased or not attempts:
-        return unknown, {}
+        return no_requests, {}
     destination = (await deps.destinations.read([delivery.endpoint_id])).get(delivery.endpoint_id)
     if not isinstance(destination, Destination) or DRIVERS[destination.transport].is_pulled:
-        return unknown, {}
+        return no_requests, {}
+    # A prepared destination builds requests. Its credentials are masked first, so that no request contains them.
     prepared = prepare(
-        mask_destination(destination, _mask),
+        mask_destination(destination, _mask_header),
         user_agent=f"Relay/{__version__}",
         timeout_seconds=0,
         platforms=deps.platforms,
     )
-    recomputed = await recompute(ctx, delivery, destination, _claim(delivery, event, attempts[0], destination.revision))
+    first_claim = _claim(delivery, event, attempts[0], destination.revision)
+    # A script's output is not stored either, so the script runs again.
+    recomputed = await recompute(ctx, delivery, destination, first_claim)
 
     def rebuild(attempt: AttemptView) -> RequestShown | None:
         if not _was_sent(attempt):
             return None
-        target, method, url = prepared, str(destination.method), attempt.display_url or prepared.display_url
-        if run := run_of(delivery, attempt):
-            if run not in recomputed or (output := recomputed[run].output) is None:
+        builder = prepared
+        method = str(destination.method)
+        url = attempt.display_url or prepared.display_url
+        run = run_of(delivery, attempt)
+        if run:  # A script transformed this attempt's request.
+            output = recomputed[run].output if run in recomputed else None
+            if output is None:
                 return None
-            masked = replace(output, headers={name: _mask(name, value) for name, value in output.headers.items()})
+            masked_headers = {name: _mask_header(name, value) for name, value in output.headers.items()}
+            masked_output = replace(output, headers=masked_headers)
             script = recomputed[run].script
-            target, method = TransformedDestination(destination, prepared, script, masked), output.method
-            if output.url != destination.url:
-                url = mask_url(Redactor(find_credentials(script.variables.values())).redact_text(output.url))
+            builder = TransformedDestination(destination, prepared, script, masked_output)
+            method = output.method
+            if output.url != destination.url:  # The script may have put a secret variable in its URL.
+                redactor = Redactor(find_credentials(script.variables.values()))
+                url = mask_url(redactor.redact_text(output.url))
         claimed = _claim(delivery, event, attempt, destination.revision)
         # Any entropy works, because `traceparent` is not shown.
-        request = target.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
+        request = builder.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
         return RequestShown(
             method=PUBLISH if isinstance(request, Message) else method,
             url=mask_tokens(url),
@@ -81,12 +91,13 @@ async def reconstruct_requests(
 
 
 def _was_sent(attempt: AttemptView) -> bool:
+    """Return whether the attempt had a request, even one that failed. A deferral, for example, has none."""
     if attempt.error_class is not None:
         return attempt.error_class != ErrorClass.MESSAGE_UNSUPPORTED
     return attempt.status_code is not None or attempt.outcome_class == OutcomeClass.SUCCESS
 
 
-def _mask(name: str, value: str) -> str:
+def _mask_header(name: str, value: str) -> str:
     return value if name.lower() in PUBLIC_HEADERS else MASK
 
 
@@ -95,7 +106,7 @@ def mask_destination(destination: Destination, mask: Callable[[str, str], str]) 
     headers = {name.lower(): (name, mask(name, value)) for name, value in destination.headers}
     if destination.oauth2 is not None:
         headers["authorization"] = ("Authorization", f"Bearer {MASK}")
-    vendor = destination.vendor and replace(destination.vendor, is_masked=True)
+    vendor = None if destination.vendor is None else replace(destination.vendor, is_masked=True)
     return replace(destination, headers=tuple(headers.values()), vendor=vendor)
 
 

@@ -45,10 +45,10 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
 @query(portal=True)
 async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> ReplayPage:
     await load_endpoint(ctx, endpoint_id)
-    listing = paging.Paginator("replays", paging.BY_ID, (endpoint_id.hex,))
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paging.Paginator("replays", paging.BY_ID, (endpoint_id.hex,))
+    before = NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     rows = await ctx.deps.store(ReplayStore).list(ctx.tenant, endpoint_id, before=before, limit=params.limit + 1)
-    replays, cursor = listing.page(rows, params.limit, lambda replay: replay.id)
+    replays, cursor = paginator.page(rows, params.limit, lambda replay: replay.id)
     return ReplayPage(data=[ReplayShown.of(replay) for replay in replays], next_cursor=cursor)
 
 

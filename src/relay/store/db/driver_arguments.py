@@ -33,6 +33,7 @@ def driver_arguments(info: ConnectionInfo) -> dict[str, Any]:
                 raise TlsFailed(f"the {name} file {parameters[name]} cannot be read")
     hosts, ports = zip(*info.addresses, strict=True)
     arguments: dict[str, Any] = {"dsn": f"postgresql://?{urlencode(parameters)}", "host": None, "port": None}
+    # If `host` or `port` stays None, asyncpg uses its own default.
     if all(hosts):
         arguments["host"] = list(hosts)
     if any(ports):

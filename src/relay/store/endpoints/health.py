@@ -18,13 +18,13 @@ from relay.store.db.database import Database
 from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 
 STATS_BATCH = 10_000
-"""Maximum number of deliveries of each status whose attempts one statement counts."""
+"""The batch size of `count_attempts`: one statement reads at most this many deliveries of each status."""
 
 MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
 
 MAX_BLOCKED_KEYS = 100
-"""The number of blocked ordering keys that are listed."""
+"""The maximum number of blocked ordering keys to list."""
 
 LOOKBACK_SECONDS = 86_400.0
 
@@ -36,6 +36,7 @@ LIST_SAMPLE_SIZE = 20
 """
 
 _MAX_ATTEMPTS = 1_000
+"""The maximum number of recent attempts to return when reading one endpoint."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +45,7 @@ class EndpointQueueHealth:
 
     If the endpoint asked Relay to back off, for example with a 429, `held_until` is when sending resumes. `tokens` and
     `burst` are the content and size of the rate limit's token bucket. The fields from `breaker` to `probe_until`
-    describe the circuit breaker.
+    describe the circuit breaker. `at` is the time of the read.
     """
 
     endpoint_id: UUID
@@ -134,23 +135,27 @@ class EndpointHealthReader:
         return await read_limited_backlogs(self._database, tenant)
 
     async def with_vendor_dead_letters(self, tenant: str, limit: int) -> list[str]:
+        """Return the names of the endpoints that have a recent dead letter of a vendor's event."""
         return [row[0] for row in await self._database.fetch("with_vendor_dead_letters", tenant, limit)]
 
     async def count_attempts(
         self, tenant: str, endpoint: UUID, first: UUID, before: UUID, batch: int = STATS_BATCH
     ) -> dict[str, int]:
-        """Count the attempts of a range of deliveries. No connection is held between batches."""
+        """Count attempts by outcome, for the deliveries whose IDs are at least `first` and less than `before`.
+
+        The batches go from the newest delivery to the oldest. No connection is held between them.
+        """
         totals: Counter[str] = Counter()
         while True:
             (row,) = await self._database.fetch("count_attempts", tenant, endpoint, first, before, batch)
-            # `floor` is the ID at which the batch ended, or None after the last batch.
+            # `floor` is the batch's lowest delivery ID, or None for the last batch. The other columns are counts.
             totals.update({name: count for name, count in row.items() if name != "floor"})
             if row["floor"] is None:
                 return dict(totals)
             before = row["floor"]
 
     async def _read(
-        self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool
+        self, tenant: str, endpoints: Sequence[UUID], sample_size: int, max_attempts: int, *, with_deferrals: bool
     ) -> list[EndpointHealth]:
         async with self._database.snapshot() as connection:
             queues = await on(connection).fetch(
@@ -159,7 +164,7 @@ class EndpointHealthReader:
             # The sample size applies separately to four groups of deliveries: delivered, delivered late, in flight, and
             # failed or re-driven. The sample therefore includes at least that many of the latest attempts.
             rows = await on(connection).fetch(
-                "recent_attempts", tenant, endpoints, deliveries, max_attempts, LOOKBACK_SECONDS, with_deferrals
+                "recent_attempts", tenant, endpoints, sample_size, max_attempts, LOOKBACK_SECONDS, with_deferrals
             )
         attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
         for row, attempt in zip(rows, read_rows(rows, RecentAttempt), strict=True):

@@ -36,6 +36,7 @@ class RecoveryStore:
         return None if row is None else (row["tenant"], row["id"])
 
     async def manual_disabling(self, tenant: str, endpoint_id: UUID) -> ManualDisabling:
+        """Describe the periods in which a user kept the endpoint disabled."""
         (found,) = await self._database.fetch("manual_disabling", tenant, endpoint_id, into=ManualDisabling)
         return found
 
@@ -54,7 +55,7 @@ class RecoveryStore:
             )
             if not spec.dry_run:
                 subject = ids.write(ids.RECOVERY, recovery_id)
-                endpoint = spec.endpoint_id and ids.write(ids.ENDPOINT, spec.endpoint_id)
+                endpoint = None if spec.endpoint_id is None else ids.write(ids.ENDPOINT, spec.endpoint_id)
                 details = {"mode": "recovery", "scope": spec.scope, "since": spec.since, "endpoint_id": endpoint}
                 await audit.append(connection, author, spec.tenant, AuditAction.REPLAY_CREATE, subject, details=details)
         return _read(row)

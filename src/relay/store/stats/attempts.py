@@ -1,12 +1,15 @@
 """Store and read the rollups of delivery attempts.
 
-Dispatchers append the counts of many endpoints to `recent_attempts` at once. They also add them to a row per top-level
-tenant and minute in `attempt_stats`.
+The counts are in two tables:
 
-Every five minutes, the new counts are added to a row per endpoint and hour in `attempt_stats`. Only an endpoint's chart
-by the minute therefore has to read much of `recent_attempts`, whose rows are deleted after an hour.
+- `recent_attempts` has the last hour. Dispatchers append to it, for many endpoints at once.
+- `attempt_stats` has one row per top-level tenant and minute, which dispatchers update at the same time. It also has
+  one row per endpoint and hour, to which the new counts in `recent_attempts` are added every five minutes.
 
-Minutes are merged into hours after an hour, hours into days after a day, and days are deleted after 30 days.
+An endpoint's per-minute chart is therefore the only one that has to read much of `recent_attempts`.
+
+In `attempt_stats`, minutes are merged into hours after an hour, and hours into days after a day. Days are deleted after
+30 days.
 """
 
 from __future__ import annotations
@@ -34,25 +37,26 @@ class AttemptStatsStore:
         self._database = database
 
     async def add(self, counts: Mapping[AttemptKind, int]) -> None:
-        """Store at least one count of attempts, at the database's current time."""
-        await self._database.execute("add_attempt_stats", *zip(*counts, strict=True), list(counts.values()))
+        """Store counts of attempts at the database's current time. `counts` must not be empty."""
+        key_columns = zip(*counts, strict=True)  # One array for each part of `AttemptKind`.
+        await self._database.execute("add_attempt_stats", *key_columns, list(counts.values()))
 
     async def read(self, tenant: str, endpoint: UUID | None, period: Period) -> dict[datetime, AttemptCounts]:
         """Return the counts of an endpoint, or of a tenant and its customers, by the start of each interval."""
         async with self._database.connection() as connection:
             if endpoint is not None:
-                endpoints = (endpoint, endpoint)
+                id_range = (endpoint, endpoint)
             elif await on(connection).fetch_value("is_customer", tenant):
-                # Customers have few endpoints, so totals for each of them would nearly double the writes.
-                endpoints = _ALL_ENDPOINTS
+                # A customer has no `TOTALS` rows. It has few endpoints, so such rows would nearly double the writes.
+                id_range = _ALL_ENDPOINTS
             else:
-                endpoints = (TOTALS, TOTALS)
+                id_range = (TOTALS, TOTALS)
             rows = await on(connection).fetch(
-                "read_attempt_stats", tenant, *endpoints, period.interval_seconds, period.intervals
+                "read_attempt_stats", tenant, *id_range, period.interval_seconds, period.intervals
             )
         counts = {}
         for at, failed, latencies in rows:
-            if latencies is None:
+            if latencies is None:  # The interval has no attempts.
                 counts[at] = AttemptCounts()
             else:
                 counts[at] = AttemptCounts(failed, [count or 0 for count in latencies])
@@ -60,14 +64,15 @@ class AttemptStatsStore:
 
 
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
-    """Merge or delete up to `batch` old rows of each resolution, and return the largest number."""
+    """Merge or delete up to `batch` old rows of each resolution, and return the size of the largest batch."""
     largest: int = await on(connection).fetch_value("merge_recent_attempts", batch)
     largest = max(largest, await on(connection).fetch_value("delete_recent_attempts", batch))
-    # Each period's rows are merged into the next period's interval. The last period has none, so its rows are deleted.
+    # The periods are an hour, a day and a month, with intervals of a minute, an hour and a day. A row older than
+    # its period is merged into the next longer interval. For the month, that is None, and the row is deleted.
     intervals = [period.interval_seconds for period in Period]
-    for period, longer in zip_longest(Period, intervals[1:]):
+    for period, longer_interval in zip_longest(Period, intervals[1:]):
         merged = await on(connection).fetch_value(
-            "merge_attempt_stats", period.interval_seconds, period.seconds, longer, batch
+            "merge_attempt_stats", period.interval_seconds, period.seconds, longer_interval, batch
         )
         largest = max(largest, merged)
     return largest

@@ -26,7 +26,7 @@ from relay.domain.delivery.replay import ReplayMode
 if TYPE_CHECKING:
     from relay.api_responses import ReplayShown
 
-# The option that an error names instead of each request field.
+# The flag for each request field, so that errors can name the flag.
 _FLAGS = {"since": "--since", "until": "--until", "types": "--type", "mode": "--mode"}
 _COLUMNS: Columns[ReplayShown] = {
     "id": lambda replay: replay["id"],

@@ -1,7 +1,7 @@
 """Resend an event or a single delivery, for `relay events resend` and the older `relay redrive`.
 
-Requests carry an idempotency key, so a lost response does not cause a second resend. The API calls a resend a re-drive,
-and the name of an endpoint `consumer`.
+Requests carry an idempotency key, so a lost response does not cause a second resend. The API calls a resend a re-drive.
+`consumer` is the name of an endpoint, or None for all endpoints.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def command(relay: ApiClient, streams: Streams, which: str, consumer: str | None
     if is_delivery:
         resend_delivery(relay, streams, which)
     else:
-        _retry_event(relay, streams, which, endpoint_name(relay, consumer), "re-driven")
+        _retry_event(relay, streams, which, endpoint_name(relay, consumer), verb="re-driven")
 
 
 def resend_event(relay: ApiClient, streams: Streams, receipt: ReceiptDetail, consumer: str | None) -> None:
@@ -56,23 +56,24 @@ def resend_event(relay: ApiClient, streams: Streams, receipt: ReceiptDetail, con
         elif consumer in (None, delivery["consumer"]):
             deliveries.append(delivery)
     if not deliveries or any(delivery["status"] != "delivered" for delivery in deliveries):
-        _retry_event(relay, streams, receipt["receipt_id"], consumer, "resent")
+        _retry_event(relay, streams, receipt["receipt_id"], consumer, verb="resent")
         return
+    # Every selected delivery has finished. A re-drive of the receipt would skip them, so resend each by its ID.
     resent: list[DeliveryListed] = []
-    refusals = []
+    errors = []
     for delivery in deliveries:
         try:
             resent.append(post_idempotent(relay, f"/v1/deliveries/{delivery['id']}/redrive", None))
         except ApiError as error:  # One removed endpoint must not keep the event from the others.
-            refusals.append(f"{delivery['consumer']}: {error}")
+            errors.append(f"{delivery['consumer']}: {error}")
     if resent:
         streams.mark_done(f"{len(resent)} deliveries were resent")
         rows = [_as_redriven(delivery) for delivery in resent]
-        _print_receipt({"receipt_id": receipt["receipt_id"], "redriven": rows}, streams, "resent")
+        _print_redriven({"receipt_id": receipt["receipt_id"], "redriven": rows}, streams, "resent")
         _note_skipped(withdrawn, streams)
         _note_waits(relay, resent, streams)
-    if refusals:
-        raise CommandFailed("\n".join(refusals))
+    if errors:
+        raise CommandFailed("\n".join(errors))
 
 
 def _as_redriven(delivery: DeliveryListed) -> RedrivenShown:
@@ -85,11 +86,12 @@ def _as_redriven(delivery: DeliveryListed) -> RedrivenShown:
 
 
 def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: str | None, verb: str) -> None:
+    """Retry the unacknowledged deliveries. The output uses `verb`: "resent", or "re-driven" for `relay redrive`."""
     path = f"/v1/receipts/{quote(receipt_id, safe='')}"
     body = {} if consumer is None else {"consumer": consumer}
     response: ReceiptRedriven = post_idempotent(relay, f"{path}/redrive", body)
     streams.mark_done(f"{len(response['redriven'])} deliveries were {verb}")
-    _print_receipt(response, streams, verb)
+    _print_redriven(response, streams, verb)
     with best_effort(streams):
         _print_notes(relay, relay.call("GET", path), response, consumer, streams)
 
@@ -117,7 +119,7 @@ def _note_waits(relay: ApiClient, resent: Sequence[DeliveryShown], streams: Stre
             streams.note(note)
 
 
-def _print_receipt(response: ReceiptRedriven, streams: Streams, verb: str) -> None:
+def _print_redriven(response: ReceiptRedriven, streams: Streams, verb: str) -> None:
     redriven = response["redriven"]
     if streams.json:
         streams.document(response)
@@ -125,8 +127,8 @@ def _print_receipt(response: ReceiptRedriven, streams: Streams, verb: str) -> No
         streams.line(f"Nothing was {verb}.")
     else:
         rows = [(delivery["id"], delivery["consumer"], delivery["generation"]) for delivery in redriven]
-        name = "endpoint" if verb == "resent" else "consumer"
-        show(streams, table((verb, name, "generation"), rows, shorten=(name,)))
+        endpoint_heading = "endpoint" if verb == "resent" else "consumer"  # `relay redrive` keeps the older word.
+        show(streams, table((verb, endpoint_heading, "generation"), rows, shorten=(endpoint_heading,)))
         streams.line(suggest("events", "show", response["receipt_id"], "--watch"))
 
 
@@ -153,6 +155,7 @@ def _print_notes(
 
 
 def _note_skipped(skipped: Sequence[DeliveryShown], streams: Streams) -> None:
+    """Print one note for each reason why deliveries were not resent, with the names of their endpoints."""
     for text, applies in _SKIP_REASONS.items():
         if names := dict.fromkeys(delivery["consumer"] for delivery in skipped if applies(delivery)):
             streams.note(f"{', '.join(names)}: {text}")

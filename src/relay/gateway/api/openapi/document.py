@@ -63,9 +63,8 @@ SCHEMES: dict[str, dict[str, str]] = {
     },
 }
 
-_FASTAPI_SCHEMAS = ("HTTPValidationError", "ValidationError")
-
-
+_FASTAPI_422_SCHEMA = "HTTPValidationError"
+_FASTAPI_SCHEMAS = (_FASTAPI_422_SCHEMA, "ValidationError")
 _FASTAPI_DESCRIPTION = "Successful Response"
 
 
@@ -83,8 +82,8 @@ def describe(app: FastAPI, permissions: RoutePermissions) -> dict[str, Any]:
         schemas.pop(name, None)
     schemas["Problem"] = PROBLEM_SCHEMA
     schemas.update(ingest.schemas())
-    for path in document["paths"].values():
-        for operation in path.values():
+    for operations in document["paths"].values():
+        for operation in operations.values():
             _add_summary(operation, schemas)
             _drop_fastapi_errors(operation["responses"])
     document["paths"] = {**ingest.paths(), **vendors.paths(), **document["paths"]}
@@ -149,7 +148,7 @@ def _add_summary(operation: dict[str, Any], schemas: dict[str, Any]) -> None:
 def _drop_fastapi_errors(responses: dict[str, Any]) -> None:
     """Remove FastAPI's default 422 response. Relay returns problem documents instead."""
     schema = responses.get("422", {}).get("content", {}).get("application/json", {}).get("schema", {})
-    if schema.get("$ref", "").endswith(_FASTAPI_SCHEMAS[0]):
+    if schema.get("$ref", "").endswith(_FASTAPI_422_SCHEMA):
         del responses["422"]["content"]["application/json"]
         if not responses["422"]["content"]:
             del responses["422"]
