@@ -32,13 +32,14 @@ def parse_duration(text: str) -> float | None:
         return None
     text = text.lower()
     amounts = _AMOUNT.findall(text)
-    if not amounts or _AMOUNT.sub("", text) or any(unit not in _UNITS for _, unit in amounts):
+    other_text = _AMOUNT.sub("", text)
+    if not amounts or other_text or any(unit not in _UNITS for _, unit in amounts):
         return None
     return float(sum(Decimal(number) * _UNITS[unit] for number, unit in amounts))
 
 
 def parse_form_duration(text: str) -> float | None:
-    """Like `parse_duration`, but read "6M" as minutes, as the console's released forms do."""
+    """Like `parse_duration`, but read "6M" as minutes, as the console's forms did in earlier releases."""
     return parse_duration(text.lower())
 
 

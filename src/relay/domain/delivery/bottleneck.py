@@ -3,7 +3,9 @@
 A limit is the cause only if deliveries are overdue, the receiver is accepting requests, and the limit is used up. The
 result is a notice (`BacklogLimited`) with a suggested command that raises the limit.
 
-Measurements are noisy, so an existing notice and its command stay on less evidence than a new one needs.
+Measurements are noisy, so keeping a notice and its command takes less evidence than creating them.
+
+A "slot" is one unit of a concurrency limit. A "leased" delivery is one that a dispatcher has claimed.
 """
 
 from __future__ import annotations
@@ -23,7 +25,7 @@ MIN_BACKLOG, MIN_WAIT_SECONDS = 20, 2.0
 """Fewer due deliveries, or a shorter wait, are an ordinary burst."""
 
 MIN_DRAIN_SECONDS, MIN_SHRINKING_DRAIN_SECONDS = 5.0, 30.0
-"""A backlog that drains sooner needs no notice. The second value applies to a new notice for a shrinking backlog."""
+"""A backlog that drains sooner needs no notice. The second value applies if it is not growing and has no notice yet."""
 
 FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.25, 0.5
 """If a larger share of the recent requests failed, the receiver needs attention before any limit does."""
@@ -31,20 +33,20 @@ FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.2
 HEADROOMS = (2.0, 1.25, 3.2)
 """The send rates to suggest, as multiples of the arrival rate, while a backlog grows.
 
-A new command uses the first. The previous command is kept if any of them would produce it.
+A new suggestion uses the first. The other two keep it stable: the previous suggestion stays if any value produces it.
 """
 
 TARGET_DRAIN_SECONDS = (60.0, 120.0, 20.0)
-"""How soon a command drains a backlog that has stopped growing. The values are used like `HEADROOMS`."""
+"""How soon the suggested rate should drain a backlog that has stopped growing. The values are used like `HEADROOMS`."""
 
 BUSY, FULL = 0.7, 0.9
-"""The use of a concurrency limit at which it can be the cause, and at which it certainly is.
+"""The utilization at which a concurrency limit can be the cause (`BUSY`), and at which it certainly is (`FULL`).
 
 Both are below 1 because a slot is empty between a response and the next claim.
 """
 
 MIN_ARRIVAL_SECONDS = 5.0
-"""Deliveries that became due at once count as spread over this period."""
+"""The shortest period over which the arrival rate is averaged, for deliveries that all became due at once."""
 
 MAX_RATE, MAX_WORKER_SLOTS, MAX_WORKERS = 100_000, 10_000, 64
 """The highest valid `rate_per_second`, `RELAY_GLOBAL_CONCURRENCY` and `RELAY_WORKERS`."""
@@ -68,14 +70,14 @@ class Backlog:
     newest_seconds: float
     # The arrival rate in the last quarter of the backlog's age.
     recent_per_second: float
-    # The time since the endpoint's last claim, and the tokens that it left in the rate limit's token bucket.
+    # The time since the endpoint's last claim, and the tokens left in the rate limit's token bucket after that claim.
     seconds_since_claim: float
     tokens_after_claim: float
     # Whether the bucket was empty within the last second. A batch of tokens can take several claims to spend.
     has_awaited_tokens: bool
     recent_failures: int
     leased: int
-    # How long the latest successful deliveries were leased, and how much of that their requests took, on average.
+    # Averages of the latest successful deliveries: the duration of the lease, and of the request within it.
     lease_seconds: float
     request_seconds: float
 
@@ -116,17 +118,18 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
     is_ongoing = previous is not None and (previous.limit, previous.value) == (limit, limit_value)
     failure_share = MAX_ONGOING_FAILURE_SHARE if is_ongoing else MAX_FAILURE_SHARE
     is_failing = backlog.recent_failures > failure_share * sends_per_second * FAILURE_WINDOW_SECONDS
-    is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + max(1 / sends_per_second, backlog.lease_seconds)
-    arrivals_per_second = size / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
+    expected_claim_interval = max(1 / sends_per_second, backlog.lease_seconds)
+    is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + expected_claim_interval
+    arrival_seconds = max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
+    arrivals_per_second = size / arrival_seconds
     is_growing = arrivals_per_second > sends_per_second and backlog.newest_seconds < MIN_WAIT_SECONDS
-    drains_soon = size / sends_per_second < (
-        MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS
-    )
+    min_drain_seconds = MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS
+    drains_soon = size / sends_per_second < min_drain_seconds
     if is_failing or is_stalled or drains_soon:
         return None
     remedies = [
         _remedy(limit, backlog, workers, target=target)
-        for target in _targets(backlog, arrivals_per_second, sends_per_second)
+        for target in _target_rates(backlog, arrivals_per_second, sends_per_second)
     ]
     remedy = _choose_remedy(remedies, previous)
     return BacklogLimited(
@@ -150,20 +153,24 @@ def _choose_remedy(remedies: list[_Remedy], previous: BacklogLimited | None) -> 
     return remedies[0]
 
 
-def _targets(backlog: Backlog, arrivals: float, per_second: float) -> list[float]:
-    """Return the sends per second that a command may allow. A new command allows the first."""
-    recent, size = backlog.recent_per_second, backlog.due + backlog.parked
-    if recent <= per_second:
-        return [max(recent + size / seconds, 2 * per_second) for seconds in TARGET_DRAIN_SECONDS]
+def _target_rates(backlog: Backlog, average_arrival_rate: float, send_rate: float) -> list[float]:
+    """Return the send rates that a suggestion may aim for, with the preferred one first. All rates are per second."""
+    recent_arrival_rate = backlog.recent_per_second
+    size = backlog.due + backlog.parked
+    if recent_arrival_rate <= send_rate:  # The backlog has stopped growing.
+        return [max(recent_arrival_rate + size / seconds, 2 * send_rate) for seconds in TARGET_DRAIN_SECONDS]
     # The average is steadier than the recent rate, but an earlier burst inflates it.
-    demand = recent if arrivals > 2 * recent else max(arrivals, per_second)
+    is_average_inflated = average_arrival_rate > 2 * recent_arrival_rate
+    demand = recent_arrival_rate if is_average_inflated else max(average_arrival_rate, send_rate)
     return [headroom * demand for headroom in HEADROOMS]
 
 
 def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:
+    """Return whether the backlog is more than an ordinary burst."""
     if backlog.due >= MIN_BACKLOG and backlog.oldest_seconds >= MIN_WAIT_SECONDS:
         return True
-    # An ordering key has one delivery due or leased at a time. A higher rate helps only if the keys can go faster.
+    # An ordered backlog is mostly parked, because each ordering key has only one delivery due or leased at a time.
+    # A higher rate limit helps it only if the keys together could go faster than the current limit.
     rate, active_keys = backlog.rate_per_second, backlog.due + backlog.leased
     is_large = backlog.parked >= max(MIN_BACKLOG, rate * MIN_WAIT_SECONDS)
     return limit is BacklogLimit.RATE_LIMIT and is_large and rate < active_keys / backlog.lease_seconds
@@ -171,17 +178,18 @@ def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:
 
 def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
     """Return the limit that the endpoint has used up, if any."""
-    # An endpoint gets at most half of a worker's slots, and busy tenants three quarters: see `shares`.
-    ceiling = workers.slots // 2
+    ceiling = workers.slots // 2  # An endpoint gets at most half of a worker's slots.
     slots = min(backlog.max_in_flight, ceiling)
-    # Every claim empties a small bucket, so also check that the slots could sustain the rate.
+    # Every claim empties a small token bucket, so an empty one proves little. The slots must also allow a higher rate.
     is_out_of_tokens = backlog.tokens_after_claim < 1 or backlog.has_awaited_tokens
-    if is_out_of_tokens and backlog.rate_per_second * backlog.request_seconds < slots * workers.count:
+    slots_needed_at_rate_limit = backlog.rate_per_second * backlog.request_seconds
+    if is_out_of_tokens and slots_needed_at_rate_limit < slots * workers.count:
         return BacklogLimit.RATE_LIMIT
     # Count only the part of a lease that its request takes. The rest is long if Relay is short of CPU time, and more
     # slots would not help then.
     sending_share = min(backlog.request_seconds / backlog.lease_seconds, 1)
     endpoint_utilization = sending_share * backlog.leased / (workers.count * slots)
+    # Busy tenants get at most three quarters of the slots: see `relay.domain.delivery.shares`.
     dispatcher_utilization = sending_share * workers.leased / (workers.count * workers.slots * 3 / 4)
     if not backlog.leased or max(endpoint_utilization, dispatcher_utilization) < BUSY:
         return None
@@ -198,13 +206,14 @@ def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: 
 
 
 def _raised_options(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: float) -> dict[str, int | bool]:
-    """Return the options that raise the limit, and any other endpoint limit that prevents `target` sends per second."""
+    """Return new option values that raise `limit`, and any other endpoint limit too low for `target` sends a second."""
     options: dict[str, int | bool] = {}
     rate = min(_round_up(target), MAX_RATE)
     if target > backlog.rate_per_second:
         options["rate_per_second"] = rate
         options["burst"] = max(rate, backlog.burst)
-    slots, ceiling = rate * backlog.request_seconds / workers.count, workers.slots // 2
+    slots = rate * backlog.request_seconds / workers.count  # The slots that this rate needs in each worker.
+    ceiling = workers.slots // 2  # An endpoint gets at most half of a worker's slots.
     if limit is BacklogLimit.ENDPOINT_CONCURRENCY:
         slots = max(slots, 2 * backlog.max_in_flight)
     if min(slots, ceiling) > backlog.max_in_flight:
@@ -224,6 +233,7 @@ def _update_command(backlog: Backlog, options: dict[str, int | bool]) -> str:
 
 
 def _capacity_remedy(backlog: Backlog, workers: Workers) -> str:
+    """Return a command that gives each dispatcher worker more slots, or else adds a worker."""
     # More slots do not help an endpoint that has also reached its `max_in_flight`, as an adaptive one can.
     if workers.slots < MAX_WORKER_SLOTS and backlog.leased < BUSY * backlog.max_in_flight * workers.count:
         return f"export RELAY_GLOBAL_CONCURRENCY={min(2 * workers.slots, MAX_WORKER_SLOTS)}"

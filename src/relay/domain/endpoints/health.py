@@ -36,7 +36,7 @@ class RecentAttempt(NamedTuple):
 
 
 class FailureCause(NamedTuple):
-    """The fields by which failures are grouped, apart from the durations and sizes in `reason`."""
+    """The fields by which failures are grouped. Grouping ignores the durations and sizes in `reason`."""
 
     outcome_class: OutcomeClass
     reason: str | None
@@ -105,6 +105,7 @@ def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime
 
 
 def time_buckets(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[TimeBucket]:
+    """Split the period into `TIME_BUCKETS` equal intervals, and count the attempts and deferrals in each."""
     length = (until - since) / TIME_BUCKETS
     counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(TIME_BUCKETS)]
     for attempt in attempts:

@@ -1,8 +1,8 @@
 """Find the endpoint settings that conflict with `sign_as_vendor`, which adds the vendor's signature to each request.
 
-Creating a source with `forward_to` turns that option on for its handler, but a program written for 0.4.0 does not know
-the option. A change that adds a conflicting setting therefore turns it off, unless the change also sets it explicitly.
-Either way, the caller gets a warning.
+Creating a source with `forward_to` turns that option on for its handler. An API client written for Relay 0.4.0 does not
+know the option, and cannot turn it off. Relay therefore turns it off when a change adds a conflicting setting, unless
+the change also sets the option explicitly. Either way, the caller gets a warning.
 """
 
 from __future__ import annotations
@@ -31,10 +31,14 @@ def has_public_key(options: VendorOptions, secret: Secret | None) -> bool:
 
 
 def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret: Secret | None) -> list[str]:
-    """Describe each effect that `sign_as_vendor` has on the endpoint's other settings, or would have."""
+    """Describe each conflict between `sign_as_vendor` and the endpoint's other settings, even if the option is off.
+
+    `options` and `secret` belong to the endpoint's vendor source. A "scheme" is one way in which the vendor signs.
+    """
     if options is None:
         return []
-    conflicts, only_vendor_can_sign = [], has_public_key(options, secret)
+    conflicts = []
+    only_vendor_can_sign = has_public_key(options, secret)
     if only_vendor_can_sign and options.signs_url:
         conflicts.append("every event is a dead letter, because only the vendor can sign another URL")
     if only_vendor_can_sign and config.transformation and config.transformation.enabled:
@@ -42,17 +46,16 @@ def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret
     custom_headers = {name.lower() for name in config.headers}
     if config.oauth2:
         custom_headers.add("authorization")
-    has_vendors_profile = config.signature is VENDOR_PROFILES.get(options.provider.name)
+    signs_in_vendor_format = config.signature is VENDOR_PROFILES.get(options.provider.name)
     for scheme in options.schemes:
         # A Standard Webhooks header can list both the vendor's signature and the endpoint's. That fails with a public
         # key, because the list then keeps the vendor's old timestamp, which the receiver rejects on a retry.
         can_share_header = (
             isinstance(scheme, StandardWebhooks) and config.signature in STANDARD_PROFILES and not only_vendor_can_sign
         )
+        signature_cannot_conflict = can_share_header or signs_in_vendor_format
         endpoint_headers = (
-            custom_headers
-            if can_share_header or has_vendors_profile
-            else custom_headers | SIGNATURE_HEADERS[config.signature]
+            custom_headers if signature_cannot_conflict else custom_headers | SIGNATURE_HEADERS[config.signature]
         )
         if scheme.header in endpoint_headers and not isinstance(scheme, Password):
             conflicts.append(f"the vendor's {scheme.header} header conflicts with the endpoint's own")
@@ -67,6 +70,7 @@ def added_conflicts(
 
 
 def describe_conflict(conflict: str, *, is_signing: bool) -> str:
+    """Word a conflict as a warning. `is_signing` is false if Relay turned `sign_as_vendor` off because of it."""
     if is_signing:
         return f"With `sign_as_vendor`, {conflict}. Turn it off if your handler verifies Relay's signature."
     return (

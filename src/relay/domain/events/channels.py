@@ -29,5 +29,8 @@ def check_channels(names: Iterable[str]) -> tuple[str, ...]:
 
 
 def split_channels(header: bytes) -> list[str]:
-    """Split a header at its commas. Empty names stay, so that an unset variable cannot drop a channel unnoticed."""
+    """Split a header at its commas.
+
+    Empty names stay, so that `check_channels` rejects them. One may come from an unset variable in the sender's code.
+    """
     return [name.strip(" \t") for name in header.decode("latin-1").split(",")]

@@ -1,4 +1,4 @@
-"""The marks: facts about an event that Relay stores among its forwarded headers, in `journal.forwarded`.
+"""The names of marks. A mark is a fact about an event, stored like a header in the column `journal.forwarded`.
 
 A mark is erased with the payload. Senders cannot set one, and it is never sent as a header.
 `store/journal/functions/marks.sql` reads the marks that SQL needs.
@@ -7,7 +7,7 @@ A mark is erased with the payload. Senders cannot set one, and it is never sent 
 from __future__ import annotations
 
 VENDOR = "relay-vendor"
-"""A vendor sent the event. A second entry can hold the parts of its request that only handlers get."""
+"""A vendor sent the event. A second mark of this name can hold the parts of its request that only handlers get."""
 
 RETRIED = "relay-retried"
 """When a vendor's request first arrived, if Relay rejected it then and accepted it later. `latest_only` uses this."""

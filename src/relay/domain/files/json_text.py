@@ -44,7 +44,7 @@ _MISTAKES = (
     (re.compile(r"//|/\*|#"), "JSON does not allow comments. Remove this one."),
     (re.compile(f"[{_QUOTES}]"), 'JSON strings need straight double quotes ("), not {}.'),
 )
-# What the parser expected, by the standard library's error message.
+# Maps the standard library's error messages to Relay's words for the expected text.
 _EXPECTED = {
     "Expecting value": "a JSON value",
     "Expecting property name enclosed in double quotes": "a property name in double quotes",
@@ -136,6 +136,7 @@ def _items(text: str, start: int) -> Iterator[str]:
 
 
 def _value_end(text: str, start: int) -> int:
+    """Return the offset just past the JSON value that begins at `start`. Raise `InvalidFile`."""
     try:
         return _decoder.raw_decode(text, start)[1]
     except json.JSONDecodeError as error:
@@ -158,17 +159,18 @@ def _explain(text: str, offset: int, message: str) -> tuple[int, str]:
         return offset, r"a string contains an invalid escape sequence. Write a backslash as \\."
     if message.startswith("Unterminated string"):
         return offset, "the JSON is truncated: this string has no closing quote."
-    previous = max(len(text[:offset].rstrip(" \t\r\n")) - 1, 0)
+    last_nonblank = max(len(text[:offset].rstrip(" \t\r\n")) - 1, 0)
     # Python 3.13 reports the comma's offset. Earlier versions report the bracket's.
-    for comma in (previous, offset):
+    for comma in (last_nonblank, offset):
         if _TRAILING_COMMA.match(text, comma):
             return comma, "JSON does not allow a trailing comma. Remove it."
     if offset == len(text):
-        return previous + 1, "the JSON is truncated: the input ends before the value is complete."
+        return last_nonblank + 1, "the JSON is truncated: the input ends before the value is complete."
     return offset, _unexpected(text, offset, _EXPECTED.get(message, "valid JSON"))
 
 
 def _unexpected(text: str, offset: int, expected: str) -> str:
+    """Describe the invalid text at `offset`: as a common mistake if it is one, or else by its first character."""
     for pattern, detail in _MISTAKES:
         if found := pattern.match(text, offset):
             return detail.format(found[0])

@@ -24,7 +24,8 @@ def quoted_number_warnings(pattern: Mapping[str, Any] | None) -> list[str]:
     operands = list(_operands(pattern, (), ""))
     unquoted = {(path, value) for path, _, value in operands if type(value) in (int, float)}
     for path, operator, value in operands:
-        if path[:1] != ("data",) or operator in _TEXT_OPERATORS:
+        is_payload_field = path[:1] == ("data",)
+        if not is_payload_field or operator in _TEXT_OPERATORS:
             continue
         if isinstance(value, str) and _NUMBER.fullmatch(value) and (path, json.loads(value)) not in unquoted:
             field = ".".join(path)
@@ -35,6 +36,7 @@ def quoted_number_warnings(pattern: Mapping[str, Any] | None) -> list[str]:
 
 
 def _operands(pattern: object, path: tuple[str, ...], operator: str) -> Iterator[_Operand]:
+    """Yield each value in a filter. For example, {"data": {"n": {"$gt": 1}}} yields (("data", "n"), "$gt", 1)."""
     if isinstance(pattern, Mapping):
         for name, member in pattern.items():
             if name.startswith("$"):

@@ -1,6 +1,7 @@
 """Name the likely mistakes in a script that runs without an error.
 
-The code is searched with regular expressions, and is never parsed. `webhook` below is the handler's parameter.
+The code is searched with regular expressions, and is never parsed. A script declares `function handler(webhook)`, and
+reshapes the request by changing the properties of that parameter.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ CANCELS_LATEST = (
 _MAX_WARNINGS = 10
 # The properties that a script may change. The last two are inputs, to which it may give a default.
 _EXPECTED = {"payload", "method", "url", "headers", "cancel", "env", "transformationsParams"}
+# Advice for properties that scripts set by mistake, by their names in lowercase and without underscores.
 _REMEDIES = {
     **dict.fromkeys(
         ("body", "data", "json", "payload", "rawbody", "text", "content"),
@@ -29,7 +31,7 @@ _REMEDIES = {
 }
 _GENERAL_REMEDY = "A script can change only `payload`, `method`, `url`, `headers` and `cancel`."
 
-# A comment or a string. An unclosed one also matches, because failing would take quadratic time.
+# A comment or a string. An unclosed one also matches, because failed matches would make the search quadratic.
 _NOT_CODE = re.compile(r"""//[^\n]*|/\*.*?(?:\*/|\Z)|`[^`]*`?|(["'])(?:\\.|(?!\1)[^\n])*+\1?""", re.DOTALL)
 # Captures `webhook` in `function handler(webhook)` or `handler = (webhook) =>`.
 _PARAMETER = re.compile(r"\b(?:function\s++handler|handler\s*+=(?:\s*+function)?)[\s(]*+([\w$]+)")
@@ -43,19 +45,20 @@ _CANCEL = re.compile(r"(?:\.cancel\s*+(?:\|\||\?\?)?=(?!=)|[{,]\s*+cancel\s*+(?:
 # These match `["body"]` and `{"body": ...}`, which are rewritten without quotes before strings are removed.
 _QUOTED_MEMBER = re.compile(r"""\[(["'])(\w++)\1\]""")
 _QUOTED_KEY = re.compile(r"""([{,]\s*+)(["'])(\w++)\2(?=\s*+:)""")
-# These end where the keys start in `return {...webhook, a: 1}` and in `Object.assign(webhook, {a: 1})`.
+# Matches `return {...webhook, a: 1}` and `Object.assign(webhook, {a: 1})` up to the added keys. Captures `webhook`.
 _EXTENSION = re.compile(r"(?:\breturn|=>)[\s(]*+\{\s*+\.\.\.([\w$]++)\s*+,|\bObject\.assign\(\s*+([\w$]++)\s*+,\s*+\{")
+# An object literal's key (group `key`), an opening bracket (group `open`) or a closing bracket.
 _KEY_OR_BRACKET = re.compile(r"(?<=[{,])\s*+(?P<key>[\w$]{1,64}+)(?=\s*+[:,}])|(?P<open>[(\[{])|[)\]}]")
 
 
 def property_warnings(changed: Iterable[str]) -> list[str]:
     """Return a warning for each changed property of the webhook object that Relay does not read."""
+    ignored = [name for name in dict.fromkeys(changed) if name not in _EXPECTED]
     return [
         f"Relay ignores the script's change to `{name}`. "
         + _REMEDIES.get(name.lower().replace("_", ""), _GENERAL_REMEDY)
-        for name in dict.fromkeys(changed)
-        if name not in _EXPECTED
-    ][:_MAX_WARNINGS]
+        for name in ignored[:_MAX_WARNINGS]
+    ]
 
 
 def code_warnings(code: str, *, latest_only: bool = False) -> list[str]:
@@ -68,7 +71,10 @@ def code_warnings(code: str, *, latest_only: bool = False) -> list[str]:
 
 
 def _changed_properties(code: str) -> list[str]:
-    """Return the properties that code without strings or comments changes directly on the handler's parameter."""
+    """Return the properties of the handler's parameter that the code changes directly.
+
+    Strings and comments must already be removed from `code`.
+    """
     parameter = _PARAMETER.search(code)
     if parameter is None:
         return []

@@ -1,4 +1,8 @@
-"""The declaration of a provider."""
+"""Define `Provider`, which declares how a vendor signs, names and identifies its webhooks.
+
+A "scheme" is one way to authenticate a request. A "handshake" is a request with which a vendor tests the ingest URL.
+Its "challenge" is a value that Relay must echo or sign. `relay.domain.vendors.catalog` declares the known vendors.
+"""
 
 from __future__ import annotations
 
@@ -19,8 +23,9 @@ class Provider:
 
     name: str
     title: str
-    # How the scheme was checked, and what the vendor does after a failed request. The reference page shows both.
+    # For the reference page: how Relay's implementation of the scheme was checked. Empty for a generic provider.
     checked: str = ""
+    # For the reference page: whether and how the vendor retries a failed request.
     retries: str = "Unknown"
     # Sentences that say where to paste the ingest URL, and where to find the secret.
     url_help: str
@@ -29,7 +34,7 @@ class Provider:
     secret_name: str | None
     secret_format: str = "one line of text"  # noqa: S105 - it describes a secret
     accepts_secret: Callable[[str], object] = str.isprintable
-    # Splits a saved secret that can be a list.
+    # Splits a saved secret into its parts, if it can be a list of several.
     split_secret: Callable[[str], list[str]] | None = None
     # A request must pass one of these. The provider `hmac` gets its scheme from the source.
     schemes: tuple[Scheme, ...] = ()
@@ -38,28 +43,29 @@ class Provider:
     # The ways to build the event type, such as "header:x-github-event body:action". The first entry whose parts are all
     # present is used. A part is a header, a body field or a literal word.
     types: tuple[str, ...] = ()
-    # The value of `types` in 0.4.0, if it differs. Sources from that release keep it, because their endpoints may
-    # subscribe to the `unknown` type that it gives.
+    # The value of `types` in Relay 0.4.0, if it differs. It gives some events the type `unknown`. Sources from that
+    # release keep it, because their endpoints may subscribe to that type.
     former_types: tuple[str, ...] | None = None
-    # The first of these that is present identifies the event.
+    # The places that may hold the event's ID. The first that is present is used.
     ids: tuple[str, ...] = ()
     # The header that names the sending webhook, if several webhooks can use one ID for different events.
     hook_header: str = ""
     # Whether two events always differ in their bodies, so that the body's hash can replace a missing ID.
     has_unique_bodies: bool = False
     forward_headers: tuple[str, ...] = ()
-    # The vendor's spellings of header names that other vendors spell differently.
+    # Header names in this vendor's capitalization, such as "Request-ID", where other vendors use another.
     spellings: tuple[str, ...] = ()
-    # If the vendor acts on a handler's response: sentences that say what is lost, and what to use instead.
+    # For a vendor that acts on the response, which comes from Relay and not from the handler: sentences that name the
+    # features that stop working, and their alternatives.
     reply_help: str = ""
-    # The defaults for where a vendor's test of the URL has a value to echo, and how to echo it.
+    # Defaults for a source's options: where the challenge is, such as "body:webhook_id", and how to echo it.
     challenge: str | None = None
     challenge_response: str = "text"
-    # Responds to the vendor's test of the URL, before verification. It gets the source's verify token if the provider
-    # uses one, and otherwise the newest secret.
+    # Responds to a handshake before the signature is verified. It gets the source's verify token if
+    # `uses_verify_token` is set, and otherwise the newest secret.
     unsigned_handshake: handshakes.Handshake | None = None
     uses_verify_token: bool = False
-    # The same, but it runs after verification, and gets the secret that signed the request.
+    # Responds to a handshake after the signature is verified. It gets the secret that signed the request.
     signed_handshake: handshakes.Handshake | None = None
     # Whether the vendor also sends that handshake with a wrong signature, and expects a 401.
     tests_verification: bool = False

@@ -22,7 +22,7 @@ _LENGTH = struct.Struct("!I")
 
 
 class NoTemporaryDirectory(Exception):
-    """`/tmp` is not writable. This is no `OSError`, which the store would take for a lost connection."""
+    """`/tmp` is not writable. This is not an `OSError`, which the store would take for a lost connection."""
 
 
 @contextmanager
@@ -91,7 +91,11 @@ class _Forwarder(asyncio.Protocol):
 
 
 class _Client(_Forwarder):
-    """The connection from `pg_dump`. Its startup message gets `greeting`, and everything else goes to the server."""
+    """The connection from `pg_dump`.
+
+    The session is already logged in, so this replies to the startup message with `greeting`. It forwards all later data
+    to the server.
+    """
 
     def __init__(self, server: asyncio.Transport, greeting: bytes) -> None:
         super().__init__(server)

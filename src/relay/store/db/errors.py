@@ -19,7 +19,8 @@ _ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
 class StoreUnavailable(Exception):
     """The database did not respond, so the operation may or may not have happened.
 
-    Subclasses identify specific causes. With any in this module but `CommitUnconfirmed`, nothing was changed.
+    Subclasses identify specific causes. Except for `CommitUnconfirmed`, those in this module mean that nothing was
+    changed.
     """
 
 
@@ -194,10 +195,10 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
 _OLDER_PROCESS_RUNNING = "RL409"
-"""The SQLSTATE that `require_release` raises."""
+"""The SQLSTATE that the SQL function `require_release` raises."""
 
 _LIMIT_REACHED = "RL403"
-"""The SQLSTATE that `require_endpoint_limit` raises."""
+"""The SQLSTATE that the SQL function `require_endpoint_limit` raises."""
 
 _POOLER_FULL = re.compile(r"no more connections allowed|client connections exceeded")
 """PgBouncer reports its limits as protocol violations."""
@@ -237,8 +238,8 @@ def translate_connect_errors() -> Iterator[None]:
             raise
         raise ConnectionRejected(f"cannot log in to the database: {_summary(error)}") from error
     except asyncpg.PostgresError as error:
-        is_setting = isinstance(error, asyncpg.CantChangeRuntimeParamError)
-        if isinstance(_translate(error), StoreUnavailable) and not is_setting:
+        rejects_setting = isinstance(error, asyncpg.CantChangeRuntimeParamError)
+        if isinstance(_translate(error), StoreUnavailable) and not rejects_setting:
             raise
         raise ConnectionRejected(f"the database server rejected the connection: {_summary(error)}") from error
 
@@ -254,9 +255,9 @@ def _translate(error: Exception) -> Exception | None:
     if isinstance(error, asyncpg.ProtocolViolationError) and "startup parameter" in str(error):
         return UnexpectedPooler(f"the database is behind a connection pooler: {_summary(error)}")
     if isinstance(error, asyncpg.TooManyConnectionsError):
-        return _limit_reached(error, "the server's max_connections or the role's or database's CONNECTION LIMIT")
+        return _too_many_connections(error, "the server's max_connections or the role's or database's CONNECTION LIMIT")
     if isinstance(error, asyncpg.ProtocolViolationError) and _POOLER_FULL.search(str(error)):
-        return _limit_reached(error, "that limit in PgBouncer")
+        return _too_many_connections(error, "that limit in PgBouncer")
     for classes, error_class, prefix in _TRANSLATIONS:
         if isinstance(error, classes):
             return error_class(f"{prefix}: {_summary(error)}")
@@ -266,7 +267,7 @@ def _translate(error: Exception) -> Exception | None:
     return None
 
 
-def _limit_reached(error: Exception, limit: str) -> TooManyConnections:
+def _too_many_connections(error: Exception, limit: str) -> TooManyConnections:
     return TooManyConnections(
         f"the database has no free connections: {_summary(error)}. "
         f"Raise {limit}, close other connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."

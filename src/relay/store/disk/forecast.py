@@ -28,7 +28,10 @@ GROWTH_SECONDS = 600.0
 """How long a measurement of the growth is used, unless the available space changes by a tenth."""
 
 BACKLOG_SECONDS = 5.0
-"""How long a count of the backlog is used while it claims most of the remaining space."""
+"""How long a count of the backlog is used while the backlog needs most of the remaining space.
+
+At other times, a count is used for `GROWTH_SECONDS`.
+"""
 
 
 class DiskForecast:
@@ -40,26 +43,30 @@ class DiskForecast:
         self._periods = periods
         self._daily_growth = 0.0
         self._remaining_growth = 0  # The bytes until retention stops the growth.
-        self._available_then = 0  # The available space when the growth was measured.
-        self._expires_at = -math.inf  # When to measure the growth again.
+        self._available_when_measured = 0  # The available space when the growth was measured.
+        self._growth_expires_at = -math.inf  # When to measure the growth again.
         self._counted_at = -math.inf  # When the backlog was last counted.
-        self._free_at_count = 0
+        self._free_at_count = 0  # The free space at that time.
         self._repairs: Counter[tuple[str, str]] = Counter()  # By tenant and actor.
 
     async def status(self) -> DiskStatus | None:
-        """Return None for an external database. A full volume needs no query, because its server may be down."""
+        """Return the volume's space and how long it lasts, or None for an external database.
+
+        This runs no query if only the reserve is left, because the server may then be down.
+        """
         if self._database.disk is None:
             return None
         space = self._database.disk.measure()
         if space.free > space.reserve:
             await self.count_backlog()
         status = self.cached_status()
-        if status is None or not status.space.available or not self._is_outdated(status.space):
+        if status is None or not status.space.available or not self._is_growth_outdated(status.space):
             return status
         growth = await measure_growth(self._database, self._periods)
         self._daily_growth = (growth.event_bytes + growth.attempt_bytes) / growth.days
         self._remaining_growth = growth.projected_bytes(self._periods) - growth.database_bytes
-        self._available_then, self._expires_at = status.space.available, self._runtime.monotonic() + GROWTH_SECONDS
+        self._available_when_measured = status.space.available
+        self._growth_expires_at = self._runtime.monotonic() + GROWTH_SECONDS
         return self.cached_status()
 
     def cached_status(self) -> DiskStatus | None:
@@ -75,7 +82,10 @@ class DiskForecast:
             self._database.disk.check_reserve(CHANGE_SHARE)
 
     def require_space_for_repair(self, tenant: str, actor: str) -> None:
-        """Like `require_space_for_change`, but let each credential make `MAX_REPAIRS` changes until there is space."""
+        """Like `require_space_for_change`, but for a "repair": a change that may be needed on a full disk.
+
+        Each credential (`actor`) may make `MAX_REPAIRS` of them. The counts restart once there is space again.
+        """
         try:
             self.require_space_for_change()
         except DiskFull:
@@ -94,12 +104,15 @@ class DiskForecast:
         if space.free < space.reserve * CHANGE_SHARE:
             return  # Re-drives and other changes are rejected now, so nothing can add to the backlog.
         seconds = BACKLOG_SECONDS if space.backlog > space.available else GROWTH_SECONDS
-        if now >= self._counted_at + seconds or abs(space.free - self._free_at_count) > space.free // 50:
-            limit = space.free // DELIVERY_BYTES
+        is_old = now >= self._counted_at + seconds
+        has_changed = abs(space.free - self._free_at_count) > space.free // 50
+        if is_old or has_changed:
+            limit = space.free // DELIVERY_BYTES  # This many would fill the disk, so there is no need to count more.
             count = await self._database.fetch_value("count_pending_for_disk", limit, OPERATIONAL_EVENT_WEIGHT)
             disk.set_pending_deliveries(count)
             self._counted_at, self._free_at_count = now, space.free
 
-    def _is_outdated(self, space: DiskSpace) -> bool:
-        change = abs(space.available - self._available_then)
-        return self._runtime.monotonic() >= self._expires_at or change > max(self._available_then // 10, MIB)
+    def _is_growth_outdated(self, space: DiskSpace) -> bool:
+        change = abs(space.available - self._available_when_measured)
+        has_expired = self._runtime.monotonic() >= self._growth_expires_at
+        return has_expired or change > max(self._available_when_measured // 10, MIB)

@@ -40,7 +40,10 @@ class AwaitedEvent:
 
 @dataclass(frozen=True, slots=True)
 class Cancellation:
-    """A user's cancellation of a delivery, or its replacement. `newer_event_id` is None once that event is pruned."""
+    """The record that a user canceled a delivery, or that a newer event replaced it.
+
+    `replaced_by` is the newer event's receipt ID. `newer_event_id` is its event ID, or None once it is pruned.
+    """
 
     at: datetime
     replaced_by: UUID | None
@@ -56,6 +59,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
+        awaited: The earlier event that this ordered delivery waits for.
         is_behind_backlog: Whether earlier deliveries will still use up the rate limit when this one is due.
         history_omitted: Whether some of its attempts were not stored, because the disk was nearly full.
         event_id: The event's id. Like `event_type` and `is_test`, it is set only in an endpoint's list.
@@ -94,7 +98,7 @@ class DeliveryView:
 
     @property
     def canceled_by(self) -> CanceledBy | None:
-        """What completed the delivery without sending it."""
+        """The cause of the delivery's cancellation or replacement, or None if there was neither."""
         if self.cancellation:
             return CanceledBy.NEWER_EVENT if self.cancellation.replaced_by else CanceledBy.USER
         return CanceledBy.TRANSFORMATION if self.state is DeliveryState.CANCELED else None
@@ -121,13 +125,14 @@ class ReceiptView:
     Attributes:
         checked_us: The microseconds from the event's arrival until it was validated.
         assigned_us: The microseconds from its arrival until it had a receipt ID.
+        rules_version: The version of the routing rules with which the event was routed.
         expected: The total number of deliveries.
         discarded: The number of discarded dead letters.
         unrouted_at: When the event was dead-lettered for matching no routing rule.
         routed_at: When a re-drive later routed the event.
         past: The state of each delivery before each of its re-drives.
-        evidence: The further facts for a diagnosis. A list of receipts omits them.
-        query: The query of a vendor's request. A list of receipts omits it.
+        evidence: Facts about its unacknowledged deliveries and skipped endpoints. A list of receipts omits them.
+        query: The query string of a vendor's request. A list of receipts omits it.
         names_no_customer: Whether an organization's application sent the event to the organization itself, and no
             endpoint got it. A list of receipts omits it.
     """
@@ -191,7 +196,11 @@ class AttemptView:
 
 @dataclass(frozen=True, slots=True)
 class DeliveryEvent:
-    """The event data that a delivery's request headers are built from, and when its endpoint last changed."""
+    """The event data that a delivery's request headers are built from, and when its endpoint last changed.
+
+    `hops` counts the Relay installations that the event had already passed through. `is_for_handler` means that the
+    endpoint has `sign_as_vendor`.
+    """
 
     event_id: str
     type: str
@@ -242,6 +251,7 @@ class ReceiptReader:
         return await self._database.fetch_one("read_payload", tenant, receipt, ids.day_of(receipt), into=Payload)
 
     async def payload_starts(self, tenant: str, receipts: Collection[UUID], size: int) -> dict[UUID, bytes]:
+        """Return the first `size` bytes of each receipt's payload."""
         days = [ids.day_of(receipt) for receipt in receipts]
         rows = await self._database.fetch("read_payload_starts", tenant, list(receipts), days, size)
         return {row["receipt_id"]: row["start"] for row in rows}
@@ -289,14 +299,15 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
+    """Return the fields of a `DeliveryView` that cannot be copied from the row's column of the same name."""
     awaited = row["awaited"]  # Null, or the delivery ID, receipt ID and event ID as text.
     state, scheduled_for, is_behind_backlog = row["state_and_schedule"]
-    # A delivery is also stored as `endpoint_removed` if its endpoint changed to another source. The SQL function
-    # `shown_reason` has the same rule.
+    # The reason `endpoint_removed` is also stored when an endpoint changes to another source. So if the endpoint still
+    # exists, show `source_changed`. The SQL function `shown_reason` has the same rule.
     has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
     reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
     return {
-        "dead_reason": reason and DeadReason(reason),
+        "dead_reason": DeadReason(reason) if reason else None,
         "awaits_ack": row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
         "was_received": row["received_at"] is not None,
         "endpoint_state": row["endpoint_status"],
@@ -306,15 +317,16 @@ def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
         "is_test": row.get("is_test"),
         "event_id": row.get("event_id"),
         "event_type": row.get("event_type"),
-        "awaited": awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
+        "awaited": _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]) if awaited else None,
         "script_runs": parse_runs(row["script_runs"]),
-        "cancellation": row["cancellation"] and _cancellation(*row["cancellation"]),
+        "cancellation": _cancellation(*row["cancellation"]) if row["cancellation"] else None,
     }
 
 
 def _cancellation(at: datetime, newer: UUID | None, is_stored: bool, stored_event_id: str | None) -> Cancellation:
     if newer is None or not is_stored:
         return Cancellation(at, newer, newer_event_id=None)
+    # An event ID that Relay generated is not stored, because it derives from the receipt ID.
     return Cancellation(at, newer, stored_event_id or ids.write(ids.EVENT, newer))
 
 

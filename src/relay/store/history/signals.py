@@ -63,6 +63,8 @@ class SignalsSnapshot:
 
     Durations are in seconds. Commit statistics cover all tenants, because they share the journal. `inflow` lists new
     dead letters by endpoint, and `more_inflow` counts the endpoints that it leaves out.
+
+    `commit` is the p99 latency of `commits` recent commits. `oldest_open` is the age of `oldest_receipt`.
     """
 
     at: datetime
@@ -81,7 +83,7 @@ class SignalsSnapshot:
     is_organization: bool
     customers: CustomerTotals | None
     limited_backlogs: Sequence[LimitedBacklog]
-    """An organization's list always includes its customers."""
+    """The backlogs that one of Relay's own limits causes. An organization's list always includes its customers'."""
 
     def including_customers(self) -> SignalsSnapshot:
         """Add the workload of an organization's customers. Their open receipts cause at most a warning."""
@@ -89,9 +91,11 @@ class SignalsSnapshot:
             return self
         theirs = self.customers.workload
         oldest, receipt = self.oldest_open, self.oldest_receipt
-        if (age := theirs.oldest_open_seconds) > (oldest.value or 0.0):
-            verdict = signals.worst([oldest.verdict, signals.at_most_warning(oldest.marks.verdict(age))])
-            oldest, receipt = replace(oldest, value=age, verdict=verdict), theirs.oldest_open
+        their_age = theirs.oldest_open_seconds
+        if their_age > (oldest.value or 0.0):
+            their_verdict = signals.at_most_warning(oldest.marks.verdict(their_age))
+            oldest = replace(oldest, value=their_age, verdict=signals.worst([oldest.verdict, their_verdict]))
+            receipt = theirs.oldest_open
         return replace(
             self,
             oldest_open=oldest,
@@ -117,7 +121,7 @@ class SignalStore:
         async with self._database.connection() as connection:
             processes = await on(connection).fetch_one("count_running_processes", GATEWAY_SESSION, PRESENT_SECONDS)
             assert processes is not None, "expected one row, got none"
-            commit, commits = await _commit(connection)
+            commit, commits = await _commit_latency(connection)
             workload = await read_workload(connection, [tenant], self._deadlines)
             oldest = await _oldest_open(connection, tenant, workload.oldest_open_seconds)
             inflow, more = await _inflow(connection, tenant)
@@ -152,6 +156,7 @@ class SignalStore:
         await self._database.execute("add_commits", sum(counts), counts)
 
     async def add_acks(self, acks: Mapping[str, int]) -> None:
+        """Record a number of acks for each tenant."""
         await self._database.execute("add_acks", list(acks), list(acks.values()))
 
     async def aggregate_dead_letters(self) -> int:
@@ -170,7 +175,8 @@ async def _oldest_open(connection: Connection, tenant: str, age: float) -> Signa
     return Signal(age, signals.normal_range([tuple(day) for day in days]), marks, marks.verdict(age))
 
 
-async def _commit(connection: Connection) -> tuple[Signal, int]:
+async def _commit_latency(connection: Connection) -> tuple[Signal, int]:
+    """Return the signal for the p99 commit latency, and the number of commits that it covers."""
     rows = await on(connection).fetch("recent_commits", COMMIT_MINUTES)
     days = await on(connection).fetch("commit_baseline", signals.BASELINE_DAYS)
     p99 = signals.percentile(signals.merge_histograms(row["counts"] for row in rows), 0.99)
@@ -184,19 +190,24 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
 
     Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
     """
-    found: dict[str, dict[DeadReason, int]] = {}
+    recent: dict[str, dict[DeadReason, int]] = {}  # The counts by endpoint name and reason.
     for row in await on(connection).fetch("recent_dead_letters", tenant):
-        found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
+        recent.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
     # Unrouted events, whose name is empty, come first.
-    named = sorted(found, key=lambda name: (name != "", -sum(found[name].values()), name))[:MAX_CONSUMERS]
-    others = await on(connection).fetch("top_dead_letter_endpoints", tenant, MAX_CONSUMERS_FROM_YESTERDAY)
-    named += [row["consumer"] for row in others if row["consumer"] not in found]
-    rows = await on(connection).fetch("dead_letter_baseline", tenant, signals.BASELINE_DAYS, named)
-    past = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in rows}
-    known = await on(connection).fetch("days_counted", tenant, named)
-    days = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in known}
-    inflow = [_consumer_inflow(name, found.get(name, {}), past.get(name, []), days.get(name, 0)) for name in named]
-    return inflow, max(len(found) - MAX_CONSUMERS, 0)
+    ranked = sorted(recent, key=lambda name: (name != "", -sum(recent[name].values()), name))
+    names = ranked[:MAX_CONSUMERS]
+    from_yesterday = await on(connection).fetch("top_dead_letter_endpoints", tenant, MAX_CONSUMERS_FROM_YESTERDAY)
+    names += [row["consumer"] for row in from_yesterday if row["consumer"] not in recent]
+
+    baselines = await on(connection).fetch("dead_letter_baseline", tenant, signals.BASELINE_DAYS, names)
+    daily_ranges = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in baselines}
+    day_counts = await on(connection).fetch("days_counted", tenant, names)
+    days_of_data = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in day_counts}
+    inflow = [
+        _consumer_inflow(name, recent.get(name, {}), daily_ranges.get(name, []), days_of_data.get(name, 0))
+        for name in names
+    ]
+    return inflow, max(len(recent) - MAX_CONSUMERS, 0)
 
 
 def _consumer_inflow(
@@ -204,8 +215,9 @@ def _consumer_inflow(
 ) -> DeadLetterInflow:
     """Summarize an endpoint's recent dead letters, with the range that is normal for it based on earlier days.
 
-    `past` holds one (low, high) pair per day. It is padded with zeros to cover `days` days.
+    `past` holds a (low, high) pair for each day that had dead letters. The rest of the `days` days count as zero.
     """
     letters = sum(reasons.values())
-    normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
+    quiet_days = [(0.0, 0.0)] * (days - len(past))
+    normal = signals.normal_range([*past, *quiet_days])
     return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))

@@ -42,6 +42,7 @@ class ReplicatedSnapshot:
     """A PostgreSQL snapshot whose committed transactions have all reached the quorum.
 
     `xid`, `end` and `running` are the snapshot's `xmin`, `xmax` and in-progress transactions, as 64-bit ids.
+    `numbering` is the timeline and session in which those ids were read.
     """
 
     numbering: XidEpoch
@@ -52,7 +53,8 @@ class ReplicatedSnapshot:
     def covers(self, numbering: XidEpoch, before_xid: int, written_by: int) -> bool:
         """Return whether a committed transaction is visible in this snapshot, and has therefore reached the quorum.
 
-        `written_by` is the low 32 bits of the transaction's id, and `before_xid` is an upper bound on its full id.
+        `written_by` is the low 32 bits of the transaction's id, and its full id is below `before_xid`. `numbering` says
+        where both were read.
         """
         # Assume that the full id is the highest one below `before_xid` with these low bits. A very old transaction can
         # be mistaken for a newer one, which only delays its confirmation.
@@ -67,10 +69,13 @@ class ReplicationStatus:
     """The replication state at one point in time.
 
     Attributes:
-        standbys: The number of standbys in `synchronous_standby_names` that have flushed the WAL up to `lsn`.
-        streaming: The number of standbys in `synchronous_standby_names` that are connected.
-        releasing: The number of currently synchronous standbys that have flushed the WAL up to `lsn`.
+        lsn: The WAL position that the standbys are compared with.
+        standbys: The number of listed standbys that have flushed the WAL up to `lsn`.
+        streaming: The number of listed standbys that are connected.
+        releasing: Like `standbys`, but only those that can release a waiting commit, because PostgreSQL now treats them
+            as synchronous. With `FIRST n`, the other listed standbys are spares.
         horizon: A snapshot of the committed transactions. It is valid only if `lsn` was the primary's flush position.
+        listed: The parsed `synchronous_standby_names`. Its `awaited` is the number of standbys that a commit waits for.
     """
 
     lsn: Lsn
@@ -87,13 +92,15 @@ class ReplicationStatus:
 
     def confirms(self, quorum: int) -> bool:
         """Return whether the quorum has flushed up to `lsn` and the server is configured for it."""
-        return self.standbys >= quorum - 1 and self.configuration_problem(quorum) is None
+        standbys_needed = quorum - 1  # The primary counts toward the quorum.
+        return self.standbys >= standbys_needed and self.configuration_problem(quorum) is None
 
     def replaces_barrier(self, quorum: int) -> bool:
         """Return whether enough standbys have flushed `lsn` to satisfy both Relay's quorum and PostgreSQL's setting.
 
-        PostgreSQL may be configured to wait for more standbys than the quorum requires. Failover relies on that
-        setting, so Relay waits for those standbys too.
+        If so, the caller needs no barrier, which is an empty commit that waits for the standbys. PostgreSQL may be
+        configured to wait for more standbys than the quorum requires. Failover relies on that setting, so Relay waits
+        for those standbys too.
         """
         return self.confirms(quorum) and self.releasing >= self.listed.awaited
 
@@ -153,15 +160,14 @@ def _status(row: asyncpg.Record, session: int) -> ReplicationStatus:
         standbys=len(set(row["standbys"]).intersection(listed.names)),
         streaming=row["streaming"],
         releasing=row["releasing"],
-        horizon=_horizon(XidEpoch(row["timeline"], session), row["snapshot"]),
+        horizon=_parse_snapshot(XidEpoch(row["timeline"], session), row["snapshot"]),
         settings=settings,
         listed=listed,
     )
 
 
-def _horizon(numbering: XidEpoch, snapshot: str) -> ReplicatedSnapshot:
+def _parse_snapshot(numbering: XidEpoch, snapshot: str) -> ReplicatedSnapshot:
     """Parse a PostgreSQL snapshot string of the form `xmin:xmax:xip_list`."""
-    first, end, running = snapshot.split(":")
-    return ReplicatedSnapshot(
-        numbering, int(first), int(end), frozenset(map(int, running.split(","))) if running else frozenset()
-    )
+    xmin, xmax, xip_list = snapshot.split(":")
+    running = frozenset(map(int, xip_list.split(","))) if xip_list else frozenset()
+    return ReplicatedSnapshot(numbering, xid=int(xmin), end=int(xmax), running=running)

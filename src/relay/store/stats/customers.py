@@ -23,7 +23,10 @@ class FailingCustomer:
 
 @dataclass(frozen=True, slots=True)
 class CustomerHealth:
-    """The numbers of a customer's endpoints by condition, and of its attempts in the last 24 hours."""
+    """A customer's health. `failing` and `disabled` count endpoints.
+
+    `attempts` and `failed` count attempts in the last 24 hours.
+    """
 
     tenant: str
     name: str
@@ -33,7 +36,7 @@ class CustomerHealth:
     disabled: int
     failing_since: datetime | None
     last_error: str | None
-    """The cause at the endpoint that has failed for longest."""
+    """The error of the endpoint that has failed for longest."""
     attempts: int
     failed: int
 
@@ -47,7 +50,10 @@ class CustomerHealthReader:
     async def failing(
         self, organization: str | None, *, before: tuple[datetime, UUID] | None, limit: int
     ) -> list[FailingCustomer]:
-        """List the failing customers of one organization or of all, most recent first."""
+        """List the failing customers of one organization or of all, most recent first.
+
+        `before` is the `failing_since` and `endpoint_id` of the previous page's last row.
+        """
         position = before or (None, UUID(int=0))
         async with self._database.connection() as connection:
             if (customers := await customers_if_few(connection, organization)) is not None:
