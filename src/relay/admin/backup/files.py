@@ -25,7 +25,7 @@ T = TypeVar("T")
 PARTIAL_SUFFIX = ".partial"
 
 STALL_SECONDS = 600.0
-"""The limit for one file operation, and for the time in which a daily backup writes nothing.
+"""The time limit for one file operation. A daily backup also fails if it writes nothing for this long.
 
 A stalled backup must end, because its locks prevent the deletion of expired events.
 """

@@ -54,24 +54,24 @@ def merge_settings(shell: Settings, services: Mapping[str, Mapping[str, str]]) -
     gateway = services.get(Process.GATEWAY.value, {})
     dispatcher = services.get(Process.DISPATCHER.value, {})
     # The dispatcher's value wins, unless the setting is one that the gateway acts on.
-    gateway_only = {name: text for name, text in gateway.items() if name in GATEWAY_SETTINGS}
-    published = {**gateway, **dispatcher, **gateway_only}
+    gateway_owned = {name: text for name, text in gateway.items() if name in GATEWAY_SETTINGS}
+    published = {**gateway, **dispatcher, **gateway_owned}
     in_shell = published_settings(shell)
     values: dict[str, Any] = {}
     adopted, problems = [], []
-    for row in setting_definitions():
-        text = published.get(row.name)
-        if text is None or row.name not in in_shell or text == in_shell[row.name]:
+    for definition in setting_definitions():
+        text = published.get(definition.name)
+        if text is None or definition.name not in in_shell or text == in_shell[definition.name]:
             continue
         try:
-            values[row.field] = _parse(row, text)
+            values[definition.field] = _parse(definition, text)
         except ValueError:
             problems.append(
-                f"Relay runs with {row.name}={text}, which this command cannot use, so some checks may be wrong. Set "
-                f"{row.name} in this shell."
+                f"Relay runs with {definition.name}={text}, which this command cannot use, so some checks may be "
+                f"wrong. Set {definition.name} in this shell."
             )
         else:
-            adopted.append(f"{row.name}={text}")
+            adopted.append(f"{definition.name}={text}")
     if gateway and dispatcher and gateway.get(_QUORUM) != dispatcher.get(_QUORUM):
         problems.append(f"The gateway and the dispatcher differ in {_QUORUM}. Give them the same value.")
     summary = f"Using the running service's {', '.join(adopted)}" if adopted else _SAME
@@ -80,11 +80,11 @@ def merge_settings(shell: Settings, services: Mapping[str, Mapping[str, str]]) -
     return RunningSettings(replace(shell, **values), is_known=True, findings=tuple(findings))
 
 
-def _parse(row: SettingDefinition, text: str) -> object:
+def _parse(definition: SettingDefinition, text: str) -> object:
     """Parse a published value. Raise `ValueError` if it is masked, invalid, or names a file that is not here."""
-    if not text and row.default is None:
+    if not text and definition.default is None:
         return None
-    value = row.kind.parse(text)
+    value = definition.kind.parse(text)
     if MASK in text or (isinstance(value, Path) and not os.access(value, os.R_OK)):
-        raise ValueError(f"{row.name} is not usable on this machine")
+        raise ValueError(f"{definition.name} is not usable on this machine")
     return value

@@ -47,7 +47,12 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 message = f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
                 raise CommandFailed(message) from error
             progress.update(len(results))
-    # Check the first event that reached no endpoint and named no tenant. It may have been meant for a customer.
+    _warn_of_missing_customer(batch, results, streams)
+    _print_results(results, streams)
+
+
+def _warn_of_missing_customer(batch: Sequence[bytes], results: list[Result], streams: Streams) -> None:
+    """Check the first event that reached no endpoint and named no tenant. It may have been meant for a customer."""
     for number, (event, result) in enumerate(zip(batch, results, strict=True), start=1):
         if "error" in result or result.get("deliveries") != []:
             continue
@@ -55,7 +60,6 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
             remedy = f'set "tenant" in event {number} and in any others without one'
             warn_if_no_customer(streams, result["receipt_id"], remedy)
             break
-    _print_results(results, streams)
 
 
 def _post(relay: ApiClient, body: bytes, count: int) -> list[Result]:
@@ -67,6 +71,7 @@ def _post(relay: ApiClient, body: bytes, count: int) -> list[Result]:
 
 
 def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterator[list[bytes]]:
+    """Split the events into groups that each fit in one request."""
     request: list[bytes] = []
     size = 0
     for event in events:

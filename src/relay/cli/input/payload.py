@@ -36,7 +36,7 @@ def read_payload(file: str | None, content_type: str | None, streams: Streams) -
     """
     if file is None and not is_redirected():
         return Payload(EMPTY_PAYLOAD, content_type or JSON)
-    is_leftover = file is None and is_partly_read()
+    is_leftover = file is None and is_partly_read()  # As inside `while read ...; done <file`.
     source = "-" if file is None else file
     name, data = display_name(source), read_bytes(source, streams)
     if not data and file is None:

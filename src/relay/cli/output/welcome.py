@@ -41,7 +41,7 @@ def print_welcome(stack: LocalStack, streams: Streams, *, public_url: str, cli_u
             }
         )
         return
-    # A service that prints JSON would keep rich in memory for nothing.
+    # Import rich only here, so that a service that prints JSON does not keep it in memory.
     from rich.text import Text  # noqa: PLC0415
 
     from relay.cli.output.tables import key_values, show  # noqa: PLC0415 - imports rich

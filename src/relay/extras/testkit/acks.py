@@ -46,7 +46,7 @@ class Acknowledger:
         self._max_pending = max_pending
         self._retry_delays = retry_delays
         self._tasks: set[asyncio.Task[None]] = set()
-        self._calls = asyncio.Semaphore(MAX_CONCURRENCY)
+        self._request_slots = asyncio.Semaphore(MAX_CONCURRENCY)
         self._client: httpx.AsyncClient | None = None
         self._sent = 0
         self._failed = 0
@@ -75,8 +75,8 @@ class Acknowledger:
 
     async def _send_later(self, receipt_id: str, delivery_id: str, seconds: float) -> None:
         await asyncio.sleep(seconds)
-        for delay in (*self._retry_delays, None):
-            async with self._calls:
+        for delay in (*self._retry_delays, None):  # None marks the last try.
+            async with self._request_slots:
                 failure, is_retryable = await self._call(receipt_id, delivery_id)
             if failure is None:
                 self._sent += 1

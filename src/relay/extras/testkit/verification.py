@@ -158,7 +158,7 @@ def _check_relay(received: _Received) -> None:
     received.require_fresh(timestamp)
     signed = timestamp + b"." + received.body
     received.require_match(
-        [part[3:] for part in signature.split(b",")],
+        [part.removeprefix(b"v1=") for part in signature.split(b",")],
         (_hex_hmac(secret, signed) for secret in received.secrets),
     )
 
@@ -177,7 +177,7 @@ def _check_stripe(received: _Received) -> None:
     received.require_fresh(timestamp)
     signed = timestamp + b"." + received.body
     received.require_match(
-        [pair[3:] for pair in pairs if pair.startswith(b"v1=")],
+        [pair.removeprefix(b"v1=") for pair in pairs if pair.startswith(b"v1=")],
         (_hex_hmac(secret, signed) for secret in received.secrets),
     )
 

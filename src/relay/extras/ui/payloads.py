@@ -53,13 +53,16 @@ def shown(body: bytes, size: int = 0, content_type: str = "") -> PayloadView:
     """Format a payload. If you pass its full `size`, `body` needs to hold only the first `MAX_TEXT_BYTES`."""
     size = size or len(body)
     part = body[:MAX_TEXT_BYTES]
-    text = decode(part, is_whole=len(part) == size)
-    fields = tuple(_form_fields(part, content_type)) if len(part) == size else ()
+    is_whole = len(part) == size
+    text = decode(part, is_whole=is_whole)
+    fields = tuple(_form_fields(part, content_type)) if is_whole else ()
     if text is None:
         part = body[:MAX_HEX_BYTES]
         return PayloadView(size, len(part), hex="\n".join(_hex(part)), fields=fields)
-    pretty = _pretty(text.removeprefix("\ufeff")) if len(part) == size else None
-    return PayloadView(size, len(part), pretty and escape_controls(pretty), escape_controls(text), fields=fields)
+    pretty = _pretty(text.removeprefix("\ufeff")) if is_whole else None
+    if pretty:
+        pretty = escape_controls(pretty)
+    return PayloadView(size, len(part), pretty=pretty, raw=escape_controls(text), fields=fields)
 
 
 def _form_fields(body: bytes, content_type: str) -> Iterator[tuple[str, str]]:
@@ -72,7 +75,7 @@ def _form_fields(body: bytes, content_type: str) -> Iterator[tuple[str, str]]:
             for value in values if isinstance(values, list) else [values]:
                 text = f"File: {value['filename']}" if isinstance(value, dict) else str(value)
                 yield escape_controls(name), escape_controls(text)
-    elif content != body:  # GitHub and Slack wrap JSON in this one field.
+    elif content != body:  # The form's only field is `payload`, with JSON in it, as from GitHub or Slack.
         yield "payload", escape_controls(_pretty(content.decode()) or content.decode())
 
 
@@ -89,7 +92,8 @@ def _is_harmless(character: str) -> bool:
 
 def decode(part: bytes, *, is_whole: bool) -> str | None:
     """Decode UTF-8, or return None for binary data. A truncated payload may end inside a character."""
-    for cut in range(1 if is_whole else 4):  # An incomplete character has up to three bytes.
+    max_cut = 0 if is_whole else 3  # An incomplete character has up to three bytes.
+    for cut in range(max_cut + 1):
         try:
             text = part[: len(part) - cut].decode()
         except UnicodeDecodeError:

@@ -37,11 +37,11 @@ def command(streams: Streams) -> None:
     if streams.json:
         streams.document([{"name": row.name, "value": row.value or None, "origin": row.origin} for row in rows])
         return
-    lines = key_values((row.name, Text.assemble(escaped_text(row.value), "  ", _origin(row))) for row in rows)
+    fallback = key_values((row.name, Text.assemble(escaped_text(row.value), "  ", _origin(row))) for row in rows)
     cells = [(row.name, row.value, _origin(row)) for row in rows]
-    show(streams, table(("setting", "value", "from"), cells, wrappable=("from",), fallback=lines))
+    show(streams, table(("setting", "value", "from"), cells, wrappable=("from",), fallback=fallback))
 
 
 def _origin(row: EffectiveSetting) -> Text:
-    quiet = (Origin.DEFAULT, Origin.FOLLOWS)
-    return escaped_text(row.origin, "dim" if row.origin in quiet else "bold")
+    not_set_by_user = (Origin.DEFAULT, Origin.FOLLOWS)
+    return escaped_text(row.origin, "dim" if row.origin in not_set_by_user else "bold")

@@ -67,12 +67,14 @@ class LoadSpec:
 
     @property
     def number(self) -> int:
-        """Return the total number of requests."""
+        """The total number of requests."""
         return int(self.rate * self.seconds)
 
     @property
     def endpoints_per_event(self) -> int:
-        return 1 if self.in_turn else self.fan_out or self.endpoints
+        if self.in_turn:
+            return 1
+        return self.fan_out or self.endpoints
 
     @property
     def types(self) -> int:
@@ -86,7 +88,7 @@ class LoadSpec:
 
     @property
     def sizes(self) -> tuple[int, ...]:
-        """Return the payload sizes to cycle through."""
+        """The payload sizes to cycle through."""
         return self.payload_mix or (self.payload_bytes,)
 
 
@@ -173,10 +175,10 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
     deliveries.
     """
     bind = f"127.0.0.1:{free_port()}"
-    check_backlog = other_backlog is None
-    with start_sink(seed=load.receivers.seed) as sink, refusing_url() as refused:
-        alive = sink.url(load.receivers.in_sink())
-        urls = [refused if load.receivers.is_dead(index) else alive for index in range(load.endpoints)]
+    check_backlog = other_backlog is None  # Otherwise the pending deliveries are not all this load's.
+    with start_sink(seed=load.receivers.seed) as sink, refusing_url() as dead_url:
+        sink_url = sink.url(load.receivers.in_sink())
+        urls = [dead_url if load.receivers.is_dead(index) else sink_url for index in range(load.endpoints)]
         await env.subscribe(urls, endpoints_per_type=load.endpoints_per_event if load.types else None)
         if other_backlog is not None:
             await env.add_backlog(other_backlog.urls, other_backlog.events, load.payload_bytes)
@@ -186,8 +188,8 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
         ):
             await wait_until_ready(bind, gateway)
             deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
-            steady, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
-        return with_arrivals(steady, sink.arrivals(), due, check_backlog=check_backlog)
+            partial_result, scheduled_at = await _send_load(load, env, deployment, check_backlog=check_backlog)
+        return with_arrivals(partial_result, sink.arrivals(), scheduled_at, check_backlog=check_backlog)
 
 
 async def _send_load(
@@ -195,25 +197,30 @@ async def _send_load(
 ) -> tuple[SteadyResult, dict[str, float]]:
     """Send the load, and return a partial result and each delivery's scheduled time.
 
-    Pass both to `with_arrivals` to complete the result.
+    Pass both to `with_arrivals` to complete the result. Until then, `duplicates` holds the total number of arrivals,
+    and `owed` holds the whole remaining backlog.
     """
-    sink, due_at = deployment.sink, env.directory / "due"
+    sink = deployment.sink
+    schedule_file = env.directory / "due"  # The generator writes the scheduled times to this file.
     environ = await _generator_environ(load, deployment.url)
     env.report(f"posting {load.number:,} events")
-    trees = {"gateway": deployment.gateway.pid, "dispatcher": deployment.dispatcher.pid}
+    root_pids = {"gateway": deployment.gateway.pid, "dispatcher": deployment.dispatcher.pid}
 
     def cpu_times() -> list[float]:
-        return [*map(tree_seconds, trees.values()), env.postgres_seconds()]
+        """Return the CPU seconds of the gateway, the dispatcher and PostgreSQL."""
+        return [*map(tree_seconds, root_pids.values()), env.postgres_seconds()]
 
-    observer = LoadObserver(env, sink, trees, load.seconds, load.rate * load.endpoints_per_event)
-    before = cpu_times()
-    arguments = _generator_arguments(load, f"{deployment.url}/v1/events", due_at, observer.parts)
+    observer = LoadObserver(env, sink, root_pids, load.seconds, load.rate * load.endpoints_per_event)
+    cpu_before = cpu_times()
+    arguments = _generator_arguments(load, f"{deployment.url}/v1/events", schedule_file, observer.parts)
     with child_process("relay.extras.loadtest.generator.open_loop", *arguments, environ=environ) as generator:
         report = await observer.until_done(generator)
-        due = msgspec.json.decode(due_at.read_bytes(), type=dict[str, float])
+        due = msgspec.json.decode(schedule_file.read_bytes(), type=dict[str, float])
         undeliverable = int(report["undeliverable"])
         backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=check_backlog)
-        costs = [(after - start) / load.number * 1e6 for after, start in zip(cpu_times(), before, strict=True)]
+        gateway_us, dispatcher_us, postgres_us = [
+            (after - before) / load.number * 1e6 for after, before in zip(cpu_times(), cpu_before, strict=True)
+        ]
         counts = sink.counts()
         steady = SteadyResult(
             load=load,
@@ -222,9 +229,9 @@ async def _send_load(
             arrived_ms={},
             lost=0,
             duplicates=counts.successes,
-            gateway_us=costs[0],
-            dispatcher_us=costs[1],
-            postgres_us=costs[2],
+            gateway_us=gateway_us,
+            dispatcher_us=dispatcher_us,
+            postgres_us=postgres_us,
             answered=report["latencies"],
             deliveries=len(due) + undeliverable,
             owed=backlog,
@@ -243,29 +250,30 @@ def with_arrivals(
 ) -> SteadyResult:
     """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
 
-    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times.
+    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times. `_send_load` explains the
+    provisional values of `steady.owed` and `steady.duplicates`.
     """
-    # In the partial result, `owed` is the total remaining backlog and `duplicates` is the total number of arrivals.
     arrived = Histogram()
     for delivery in due.keys() & arrivals.keys():
         arrived.record(arrivals[delivery] - due[delivery])
     missing = len(due) - arrived.total
-    gone, late = missing, 0  # A late delivery is still pending in the database. One that is gone is not.
+    # A missing delivery is either still pending in the database, or gone.
+    gone, still_pending = missing, 0
     if check_backlog:
-        # Subtract the dead endpoints' backlog first, because it never shrinks.
-        late = min(missing, max(0, steady.owed - steady.undeliverable))
-        gone = max(0, missing + steady.undeliverable - steady.owed)
+        live_backlog = steady.owed - steady.undeliverable  # The dead endpoints' backlog never shrinks.
+        still_pending = min(missing, max(0, live_backlog))
+        gone = max(0, missing - live_backlog)
     return replace(
         steady,
         arrived_ms=arrived.percentiles(),
         arrived=arrived.encode(),
-        lost=gone + late,
-        owed=late,
+        lost=gone + still_pending,
+        owed=still_pending,
         duplicates=steady.duplicates - len(arrivals),
     )
 
 
-def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> list[str]:
+def _generator_arguments(load: LoadSpec, url: str, schedule_file: Path, progress_reports: int) -> list[str]:
     arguments = {
         "--url": url,
         "--rate": load.rate,
@@ -274,8 +282,8 @@ def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> 
         "--seed": load.receivers.seed,
         "--types": load.types,
         "--dead": load.receivers.dead,
-        "--parts": parts,
-        "--due-at": due_at,
+        "--parts": progress_reports,
+        "--due-at": schedule_file,
     }
     if load.auth is not None:
         arguments["--auth"] = load.auth
@@ -307,7 +315,7 @@ async def _wait_until_settled(
 ) -> int:
     """Wait until all deliveries have arrived and are marked as delivered, or until they stop arriving.
 
-    Return the remaining backlog, which includes deliveries to unreachable endpoints.
+    Return the remaining backlog, which includes deliveries to dead endpoints.
     """
     arrived, backlog = -1, 0
     deadline = time.monotonic() + SETTLE_SECONDS

@@ -32,10 +32,10 @@ LIMITS: Mapping[str, object] = {
     "disable_after_seconds": 5 * 86_400.0,
     "adaptive_concurrency": True,
 }
-"""Further options of such an endpoint. A portal session gets its organization's defaults instead."""
+"""More options of such an endpoint. If a portal session creates it, the organization's defaults apply instead."""
 
-# The events about an organization's own endpoints and deliveries. Its operational webhook endpoints subscribe to them,
-# and Relay stores those subscriptions with `SVIX_PREFIX`.
+# The events about an organization's own endpoints and deliveries. Svix calls an endpoint that subscribes to them an
+# "operational webhook endpoint". Relay stores its event types with `SVIX_PREFIX` in front.
 OPERATIONAL_TYPES = (
     "endpoint.created",
     "endpoint.deleted",
@@ -89,7 +89,7 @@ def split_headers(headers: Mapping[str, str]) -> tuple[dict[str, str], list[str]
 def patch_headers(headers: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
     """Set the changed headers, and remove those whose new value is None. Names are case-insensitive.
 
-    `Connection` is ignored, because Relay replaces a connection that a receiver has closed.
+    A `Connection` header is never added. It is not needed, because Relay reconnects if a receiver closes a connection.
     """
     unchanged = set(map(str.lower, headers)).difference(map(str.lower, changes))
     kept = {name: value for name, value in headers.items() if name.lower() in unchanged}
@@ -100,5 +100,5 @@ def patch_headers(headers: Mapping[str, str], changes: Mapping[str, str | None])
 
 
 def digest(text: str) -> str:
-    """Hash a value that an import compares but must not store."""
+    """Hash a value, such as a secret, that the import from Svix compares but must not store."""
     return hashlib.sha256(text.encode()).hexdigest()[:32]

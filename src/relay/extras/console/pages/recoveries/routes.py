@@ -56,24 +56,30 @@ async def _history(visit: PageVisit) -> list[PastJob]:
         rows.append(
             PastJob(timestamps.write_optional(job.created_at) or "", job_url(job.id), action, job.status, job.count)
         )
-    return sorted(rows, reverse=True)[:RECENT]
+    return sorted(rows, reverse=True)[:RECENT]  # Newest first.
 
 
 def _period_covering(began: str | None, now: datetime) -> str:
     """Return the key of the shortest of `PERIODS` that covers an outage, but at least a day.
 
-    The period has an hour to spare, because failures may have started before `began`.
+    `began` is the outage's start in UTC, if known. The period has an hour to spare, because failures may have started
+    earlier.
     """
-    hours = (now.replace(tzinfo=None) - datetime.fromisoformat(began)) / timedelta(hours=1) if began else 0
-    return next((period for period in ("24", "168") if hours < int(period) - 1), "720")
+    outage_hours = (now.replace(tzinfo=None) - datetime.fromisoformat(began)) / timedelta(hours=1) if began else 0
+    for period in ("24", "168"):
+        if outage_hours < int(period) - 1:
+            return period
+    return "720"
 
 
 async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
-    endpoint = visit.form.text("endpoint") or visit.query("endpoint")
-    names = await name_endpoints(visit.client, [await find_endpoint_id(visit.client, endpoint)] if endpoint else [])
+    """Show the form that starts a recovery, and the history. A link can preset the endpoint or the outage's start."""
+    endpoint = visit.form.text("endpoint") or visit.query("endpoint")  # An ID or a name.
+    endpoint_ids = [await find_endpoint_id(visit.client, endpoint)] if endpoint else []
+    names = await name_endpoints(visit.client, endpoint_ids)
     began = picker_value(visit.query("began") or "")
-    # One endpoint may have been failing for days before anyone noticed.
-    hours = "720" if endpoint else _period_covering(began, visit.deps.runtime.now())
+    # For a single endpoint, suggest the longest period. It may have been failing for days before anyone noticed.
+    suggested_hours = "720" if endpoint else _period_covering(began, visit.deps.runtime.now())
     return visit.page(
         "recoveries/list.html",
         status=422 if errors else 200,
@@ -81,7 +87,7 @@ async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         url=PATH,
         history=await _history(visit),
         periods=[*PERIODS.items(), ("", "Since a time that you choose")],
-        hours=visit.form.text("hours") if errors else hours,
+        hours=visit.form.text("hours") if errors else suggested_hours,
         began=began,
         since=visit.form.text("since"),
         endpoint=endpoint,
@@ -99,7 +105,8 @@ async def start(visit: PageVisit) -> Response:
     body = {"since": since, "dry_run": form.has("dry_run"), **target}
     try:
         new = parse_body(RecoveryNew, body)
-        if not new.dry_run:  # After a count, the user may go back and submit the same form.
+        # A dry run does not use up the form's one-time token, so the user can go back and submit the form again.
+        if not new.dry_run:
             await visit.reject_duplicate()
         recovery = await create_recovery(visit.client, new)
     except ProblemError as rejection:

@@ -1,6 +1,7 @@
 """Keep each single sign-on login in its own cookie, so that logins in several tabs do not replace each other.
 
-A cookie holds the login's secret and destination. Its name derives from the `state` that the provider sends back.
+A cookie holds the login's secret and its destination, which is the page to open afterward. The cookie's name derives
+from the `state` that the identity provider sends back.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _NAME = re.compile(r"relay_login_[0-9a-f]{16}")
 
 
 def save_login(request: Request, response: Response, state: str, secret: str, destination: str) -> None:
-    """Set a login's cookie, and delete the oldest others beyond the limits."""
+    """Set a login's cookie. Delete the oldest login cookies if there are too many, or their total is too long."""
     value = f"{secret}:{quote(destination, safe='')}"
     if len(value) > _MAX_VALUE_LENGTH:
         value = secret

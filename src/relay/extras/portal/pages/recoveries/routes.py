@@ -1,4 +1,8 @@
-"""Start an endpoint's recovery, and watch or cancel it."""
+"""Start an endpoint's recovery, and watch or cancel it.
+
+The templates get `manual`, which says whether a user has disabled the endpoint by hand. A recovery does not send the
+events that were skipped in such a period.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +41,7 @@ async def start(visit: Visit) -> Response:
 
 async def show(visit: Visit) -> Response:
     recovery = await get_recovery(visit.client, visit.path_id(ids.RECOVERY))
-    if recovery.endpoint_id is None:
+    if recovery.endpoint_id is None:  # The portal shows only recoveries of a single endpoint.
         raise not_found("recovery")
     endpoint_id = ids.parse(ids.ENDPOINT, recovery.endpoint_id)
     endpoint = await get_endpoint(visit.client, endpoint_id)
