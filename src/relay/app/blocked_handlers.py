@@ -39,7 +39,7 @@ async def check_blocked_handlers(database: Database, dialer: Dialer) -> AsyncIte
         task.cancel()
         await asyncio.wait([task])
         if not task.cancelled():
-            task.result()
+            task.result()  # Raise the task's exception, if any.
 
 
 async def _check_all(database: Database, dialer: Dialer, endpoints: Sequence[EndpointToCheck]) -> None:
@@ -53,7 +53,8 @@ async def _check_all(database: Database, dialer: Dialer, endpoints: Sequence[End
                     await _retry(database, endpoint)
                 elif endpoint.is_own_handler:
                     blocked.append((endpoint.ref, rejection))
-    for (handler, _), remedy in zip(blocked, remedies([rejection for _, rejection in blocked]), strict=True):
+    remedy_texts = remedies([rejection for _, rejection in blocked])
+    for (handler, _), remedy in zip(blocked, remedy_texts, strict=True):
         detail = f"Relay's settings block the handler {handler.name}, so its events wait for retries. {remedy}"
         logger.warning("handlers_blocked", extra={"fields": {**handler.log_fields(), "detail": detail}})
 

@@ -47,7 +47,7 @@ class EmbeddedServer:
 
     @property
     def dsn(self) -> str:
-        """The owner's connection URL, including the password. Raises `EmbeddedError` if the server is not started."""
+        """The database owner's URL, including the password. Raises `EmbeddedError` if the server is not started."""
         running = self._require()
         return running.credentials.url(running.sockets)
 

@@ -1,7 +1,9 @@
 """Watch many sockets for an event loop, with epoll or with the loop's own readers and writers.
 
-Events are the bits of poll(2), which epoll shares. An idle socket is a pooled connection that no request is using. Its
-owner may close it without notice, and its descriptor may then be reused. A poller never reports such a descriptor.
+Events are poll(2)'s bit flags, which epoll also uses.
+
+An idle socket is a pooled connection that no request is using. Its owner may close it without notice, and its
+descriptor may then be reused. A poller never reports such a descriptor.
 """
 
 from __future__ import annotations
@@ -87,7 +89,7 @@ class _EpollPoller:
 class _LoopPoller:
     """Active sockets wake the event loop, and poll(2) finds their events.
 
-    Idle sockets are not registered with the loop, because closing a registered descriptor corrupts it.
+    Idle sockets are not registered with the loop, because closing a registered descriptor corrupts the loop's state.
     """
 
     def __init__(self, loop: asyncio.AbstractEventLoop, on_ready: Callable[[], None]) -> None:

@@ -40,7 +40,10 @@ _MAX_CACHED_SECONDS = 5.0
 
 
 class CheckSchema(msgspec.Struct, tag=True, array_like=True):
-    """A request to check a schema and estimate its cost."""
+    """A request to check a schema and estimate its cost.
+
+    A schema that `is_stored` only has to compile, because another version of Relay may have had other limits.
+    """
 
     schema: bytes
     is_stored: bool = False
@@ -106,7 +109,7 @@ def handle_request(request: WorkerRequest, limit_cpu: Callable[[float], object] 
         limit_cpu(VALIDATE_CPU_SECONDS)
         return _errors_found(*_validate(compiled, request.payload))
     except MemoryError:
-        signal.raise_signal(LIMIT_SIGNAL)
+        signal.raise_signal(LIMIT_SIGNAL)  # End the process in the same way as at the CPU time limit.
         raise
     except Exception:  # noqa: BLE001 - the parent process logs it
         return WorkerError(traceback.format_exc())
@@ -143,6 +146,7 @@ def _check_schema(request: CheckSchema) -> WorkerResult:
 
 
 def _compile(schema: object) -> _Compiled:
+    """Compile a schema. If that fails, try again and allow regular expressions that need backtracking."""
     started = time.process_time()
     try:
         compiled, is_complex = compile_schema(schema), False

@@ -95,7 +95,10 @@ _EXACT = msgspec.json.Decoder(float_hook=msgspec.Raw)  # Keeps each float as it 
 async def put_schema(
     ctx: Context, event_type: str, version: str, text: bytes, checked: AcceptedSchema | None = None
 ) -> SchemaSaved:
-    """Store or restore a schema version, and compile it first unless it is `checked`. Its content never changes."""
+    """Store a schema version, or restore a withdrawn one. A version's content never changes.
+
+    The schema is checked first, unless the caller passes the result of `check_schema` as `checked`.
+    """
     name = read_name(f"{event_type}/{version}")
     if checked is None:
         await check_schema(ctx, text)
@@ -107,7 +110,8 @@ async def put_schema(
     require_same(name, stored, text)
     if stored.withdrawn_at is not None:
         restored = await ctx.schemas.restore(ctx.tenant, name)
-        stored, is_new = restored or stored, restored is not None
+        is_new = restored is not None
+        stored = restored or stored
     listed = ListedSchema(name, len(stored.text), hashlib.sha256(stored.text).digest(), stored.created_at)
     return SchemaSaved(SchemaShown.of(listed), is_new)
 
@@ -183,10 +187,10 @@ async def is_own_schema(ctx: Context, name: str) -> bool:
 
 @query()
 async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
-    listing = paging.Paginator("schemas", paging.CursorCodec(_encode_name, _decode_name), (params.type,))
-    after = SchemaName("", 0) if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paging.Paginator("schemas", paging.CursorCodec(_encode_name, _decode_name), (params.type,))
+    after = SchemaName("", 0) if params.cursor is None else paginator.read_cursor(params.cursor)
     rows = await ctx.schemas.page(ctx.tenant, after=after, event_type=params.type, limit=params.limit + 1)
-    schemas, cursor = listing.page(rows, params.limit, lambda row: row.name)
+    schemas, cursor = paginator.page(rows, params.limit, lambda row: row.name)
     return SchemaPage(data=[SchemaShown.of(row) for row in schemas], next_cursor=cursor)
 
 

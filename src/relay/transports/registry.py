@@ -81,13 +81,14 @@ def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Itera
             f"The {driver.name} transport supports only these signatures: {', '.join(driver.signatures)}.",
         )
     for name in unsupported_fields(driver):
+        # An unsupported option may still be empty, or have its value in `OPTIONAL_FIELDS`.
         if given.get(name) and given[name] != OPTIONAL_FIELDS.get(name):
             yield name, f"The {driver.name} transport does not support this option. Omit `{name}`."
 
 
 def describe_default(option: Option) -> str:
     """Return a help sentence with an option's default and the transports that override it."""
-    overrides: dict[str, list[str]] = {}
+    overrides: dict[str, list[str]] = {}  # The transports' names, by the value that they default to.
     by_transport = [(name, driver.defaults) for name, driver in DRIVERS.items()]
     for name, defaults in (*by_transport, ("telegram groups", GROUP_PACING)):
         if option.name in defaults:

@@ -33,12 +33,16 @@ class Rebalancer:
         """The end time and length of each endpoint's latest pause."""
 
     def select_surplus(self, left_over: Iterable[tuple[UUID, UUID]], now: float) -> list[UUID]:
-        """Return the unclaimed deliveries to pass on to other dispatchers now, in claim order."""
+        """Return the unclaimed deliveries to pass on to other dispatchers now, in claim order.
+
+        `left_over` holds the (delivery ID, endpoint ID) of each unclaimed delivery.
+        """
         if not self.is_enabled:
             return []
         by_endpoint: dict[UUID, list[UUID]] = {}
         for delivery, endpoint in left_over:
             by_endpoint.setdefault(endpoint, []).append(delivery)
+        # Forget the pauses that ended long ago, which resets their backoff.
         self._pauses = {
             endpoint: (until, pause)
             for endpoint, (until, pause) in self._pauses.items()

@@ -26,8 +26,9 @@ _PATTERNS: tuple[tuple[str, re.Pattern[str]], ...] = (
         ),
     ),
 )
-"""Pairs of a substring and a regex that matches a credential. To save time, the regex runs only on text that contains
-the substring.
+"""Pairs of a lowercase marker and a regex that matches a credential. The regex's group `kept` is not masked.
+
+To save time, a regex runs only on text that contains its marker.
 """
 
 

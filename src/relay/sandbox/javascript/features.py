@@ -1,10 +1,11 @@
 """Choose the "prelude" for a script: the JavaScript files that run first and add features such as `URL`.
 
-Compiling them takes much of a call's time, so a script gets only the features that its text suggests. The engine can
-also add two after a failed run: "python" for calls into Python, and "lenient" to tolerate invalid formatting options.
+Compiling them takes much of a call's time, so a script gets only the features that its text suggests. After a
+failed run, the engine can add two more features and try again: "python" for calls into Python, and "lenient" to
+tolerate invalid formatting options.
 
-The engine gives all code the same file name. Each file is therefore joined into line 1 and the script starts on line 2,
-which tells their stack frames apart. Prelude files need semicolons, and comments on lines of their own.
+The engine gives all code the same file name. To tell stack frames apart, the whole prelude is joined into line 1, and
+the script starts on line 2. Prelude files therefore need semicolons, and their comments need lines of their own.
 """
 
 from __future__ import annotations
@@ -48,7 +49,7 @@ _MENTIONS = {
 _DYNAMIC_LOOKUP = re.compile(rb"globalThis|this\[|Math\[|\beval\b|\bFunction\b")
 """Code with one of these may use a global without naming it."""
 
-_LITERAL_MENTIONS = {
+_NON_GLOBAL_MENTIONS = {
     "locale": rb"toLocaleString|toLocale\w*+(?!\(\))|localeCompare",
     "RegExp": rb"RegExp\s*(\[|\.\s*(\$|last|input|left|right))",
     "timeZone": rb"timeZone|toLocale\w*String\([^(){,]*+,\s*+(?!\{)",
@@ -56,7 +57,10 @@ _LITERAL_MENTIONS = {
     "new digits": rb"atob|TextDecoder|fromCharCode|BigInt|\b\d+n\b",
     "rounding": rb"round|floor|ceil|trunc|toFixed|toPrecision|parseInt",
 }
-"""The same, for features that are not globals, so a dynamic lookup does not turn them on."""
+"""Like `_MENTIONS`, for features that are not globals. A dynamic lookup does not turn them on.
+
+The last three only guide `exact_prelude`. "new digits" means that the script can make digits that are not in its input.
+"""
 
 _MODULES = {
     "Date": ("date_text",),
@@ -72,23 +76,30 @@ _LAZY_GLOBALS = {
     "encoding": 'TextEncoder: "encoding", TextDecoder: "encoding",',
     "clone": 'structuredClone: "clone",',
 }
-"""Each feature's globals, with the file that loads on their first use, as the members of a JavaScript object."""
-_STATEMENTS = {
+"""For each feature, JavaScript object members that map a global's name to the file that loads on its first use."""
+
+_EAGER_FILES = {
     "Promise": "promise",
     "BigInt": "bigint",
     "catch": "memory",
     "locale": "locale",
     "RegExp": "regexp_statics",
 }
-"""The file that runs at once for each feature."""
-_PYTHON = {"__utcOffset": utc_offset, "__asciiHostname": ascii_hostname, "__charset": find_charset, "__decode": decode}
+"""For each feature, the file that runs before the script."""
+
+_PYTHON_FUNCTIONS = {
+    "__utcOffset": utc_offset,
+    "__asciiHostname": ascii_hostname,
+    "__charset": find_charset,
+    "__decode": decode,
+}
 """The Python functions that the prelude can call."""
 
 
 @lru_cache(maxsize=64)
 def used_features(code: bytes) -> frozenset[str]:
     """Return the features that `code` may use."""
-    used = {name for name, pattern in _LITERAL_MENTIONS.items() if re.search(pattern, code)}
+    used = {name for name, pattern in _NON_GLOBAL_MENTIONS.items() if re.search(pattern, code)}
     if _DYNAMIC_LOOKUP.search(code):  # The code can then reach any name without mentioning it.
         used.update(_MENTIONS)
     else:
@@ -105,7 +116,7 @@ def prepare(context: _quickjs.Context, used: frozenset[str], call: Call) -> str:
         for name in _MODULES[feature]:
             context.set(f"__source_{name}", SOURCES[name])
     if needs_python(used):
-        for name, function in _PYTHON.items():
+        for name, function in _PYTHON_FUNCTIONS.items():
             context.add_callable(name, function)
     date = f"({SOURCES['date']})(Date, {call.epoch_milliseconds})" if "Date" in used else "null"
     random = f"({SOURCES['random']})({msgspec.json.encode(call.seed).decode()})" if "random" in used else "null"
@@ -118,14 +129,16 @@ def needs_python(used: frozenset[str]) -> bool:
 
 @lru_cache(maxsize=64)
 def _constant_prelude(used: frozenset[str]) -> str:
+    """Return the part of the prelude that depends only on the features, and not on the call."""
     source = SOURCES["modules"] if used.intersection(_MODULES) else ""
     if "lenient" in used:
         source += "__isLenient = true;"
     if "console" in used:
         source += f"console = ({SOURCES['console']})({MAX_LOG_LINES}, {MAX_MESSAGE_LENGTH});"
-    if names := "".join(names for feature, names in _LAZY_GLOBALS.items() if feature in used):
-        source += f"({SOURCES['lazy_globals']})({{{names}}});"
-    return source + "".join(SOURCES[name] for feature, name in _STATEMENTS.items() if feature in used)
+    lazy_globals = "".join(members for feature, members in _LAZY_GLOBALS.items() if feature in used)
+    if lazy_globals:
+        source += f"({SOURCES['lazy_globals']})({{{lazy_globals}}});"
+    return source + "".join(SOURCES[name] for feature, name in _EAGER_FILES.items() if feature in used)
 
 
 def exact_prelude(
@@ -134,11 +147,13 @@ def exact_prelude(
     literals: tuple[str, ...] = (),
     integers: Integers = Integers.EXACT,
 ) -> str | None:
-    """Return code that keeps the digits of long numbers, or None if the script cannot meet one.
+    """Return code that stops JavaScript from rounding long numbers, or None if the script cannot encounter one.
 
-    `given` is the script's input and code, and `literals` are the long integers in that code. The returned code's value
-    replaces `JSON` for the input and the output, and is several times slower. With `Integers.MIXED`, the script's own
-    parsing and conversions make BigInts only of the `literals`.
+    `given` is the script's input and code, and `literals` are the long integers in that code.
+
+    The returned code evaluates to an object that replaces `JSON` for parsing the input and serializing the output. It
+    is several times slower. With `Integers.MIXED`, the script's own parsing and conversions give doubles, except for
+    the `literals`, which become BigInts.
     """
     parses_new_digits = used >= {"parse", "new digits"}
     if not (parses_new_digits or literals or may_round(given)):

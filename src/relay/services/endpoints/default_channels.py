@@ -17,7 +17,10 @@ from relay.store.journal.samples import SampledEvent, Samples
 from relay.wording.impact import list_names
 
 MAX_PROBES = 5_000
-"""Number of index lookups in the search for types, and of the newest events that are searched if those run out."""
+"""The limit on index lookups in the search for event types.
+
+If the search reaches it, this many of the newest events are searched too.
+"""
 
 MAX_TYPES = 200
 TENANTS_OF_EACH_TYPE = 5
@@ -30,7 +33,10 @@ _UNCHECKED = "Relay could not check that every event type has the new default `c
 async def missing_channel_warnings(
     ctx: Context, tenant: TenantRow, changed: TenantConfig, *, max_probes: int = MAX_PROBES, max_types: int = MAX_TYPES
 ) -> list[str]:
-    """Check the recent events if `changed` has other default channels. Call this outside any transaction."""
+    """Return the warnings for `changed`, the tenant's new configuration. Call this outside any transaction.
+
+    There are none unless an organization's default channels change.
+    """
     channels = (changed.endpoint_defaults or {}).get("channels") or ()
     old_channels = (tenant.config.endpoint_defaults or {}).get("channels") or ()
     if changed.kind is not TenantKind.ORGANIZATION or not channels or set(channels) == set(old_channels):
@@ -48,7 +54,7 @@ async def missing_channel_warnings(
 async def _sample(
     samples: Samples, organization: str, max_probes: int, max_types: int
 ) -> tuple[list[SampledEvent], bool]:
-    """Return the newest events that the organization published of each type, and whether every type was found."""
+    """Return the organization's newest events of each type, except vendors', and whether all types were found."""
     pairs, is_complete = await samples.tenants_and_types(organization, max_probes)
     tenants_by_type: dict[str, list[str]] = {}
     for tenant, event_type in pairs:
@@ -66,6 +72,7 @@ async def _sample(
 
 
 def _describe(events: Sequence[SampledEvent], channels: Sequence[str]) -> list[str]:
+    """Warn about the types of which no event has one of `channels`, and about those whose events are all erased."""
     readable_types = {event.type for event in events if not event.is_erased}
     labeled_types = {event.type for event in events if not set(channels).isdisjoint(event.channels)}
     warnings = []

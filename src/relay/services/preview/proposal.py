@@ -1,4 +1,4 @@
-"""The validated changes that one preview tries together."""
+"""The validated changes that a preview tries together on recent events, without saving them."""
 
 from __future__ import annotations
 

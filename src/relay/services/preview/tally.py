@@ -42,6 +42,7 @@ class Skipped(Enum):
 
     @classmethod
     def without_payload(cls, event: SampledEvent) -> Skipped:
+        """Return the reason that an event's payload was not loaded."""
         return cls.LARGE if event.size > LARGE_BYTES else cls.ERASED
 
 
@@ -52,6 +53,7 @@ class Tally:
         gaps: Sentences about anything that the preview did not cover.
         assumptions: Sentences about anything that it could not verify. Repeats are dropped from both lists.
         unlabeled: The events that an endpoint would lose because they have no channels.
+        unreached: The event types of which an endpoint would get no checked event on its new channels.
     """
 
     def __init__(self) -> None:
@@ -66,6 +68,7 @@ class Tally:
         self._skipped: dict[Skipped, set[UUID]] = defaultdict(set)
 
     def start(self, *, endpoint: str | None = None, event_type: str | None = None) -> None:
+        """Start the part for an endpoint or an event type."""
         counts = dict.fromkeys(ImpactCounts.model_fields, 0)
         self._parts.append(ImpactPart(endpoint=endpoint, type=event_type, current=0, **counts))
 

@@ -1,4 +1,7 @@
-"""Send a test event through a vendor source. It skips verification and deduplication, and is not the `last_event`."""
+"""Send a test event through a vendor source.
+
+The event skips verification and deduplication, and the source does not show it as its `last_event`.
+"""
 
 from __future__ import annotations
 
@@ -56,19 +59,21 @@ async def send_source_test(ctx: Context, source_id: UUID, test: SourceTest) -> S
     given = SampleParts(test.type, test.payload.encode() if test.payload else None, headers, test.query.lstrip("?"))
     with source_errors():
         request = sample_request(options, given, ctx.new_id(), ctx.deps.runtime.now())
-    event_type, linked = read_event(options, request).type, await linked_endpoints(ctx, vendor.name)
-    # The entry comes first, so that no test is sent unrecorded.
+    event_type = read_event(options, request).type
+    linked = await linked_endpoints(ctx, vendor.name)
+    # The audit entry comes first, so that no test is sent unrecorded.
     await vendor.audit(ctx, AuditAction.SOURCE_TEST, type=event_type)
     accepted = await ctx.deps.source_tester.append_test(source_id, request)
     reached = {ids.parse(ids.ENDPOINT, delivery.endpoint_id) for delivery in accepted.deliveries}
     notes = _routing_notes(linked, reached)
     if guesses_type(options, given):
         notes.append(f"The vendor names the type in a header, so Relay chose {event_type}. Set the type to change it.")
-    signs = any(endpoint.config.sign_as_vendor for endpoint in linked if endpoint.id in reached)
+    signs_as_vendor = any(endpoint.config.sign_as_vendor for endpoint in linked if endpoint.id in reached)
+    needs_signature = signs_as_vendor and options.provider.needs_secret
     return SourceTested(
         **dict(accepted),
         type=event_type,
-        is_signed=signs and options.provider.needs_secret and not (vendor.lacks_secret or vendor.has_public_key),
+        is_signed=needs_signature and not (vendor.lacks_secret or vendor.has_public_key),
         notes=[*notes, _signature_note(vendor)],
     )
 
@@ -83,6 +88,7 @@ async def _load(ctx: Context, source_id: UUID) -> Vendor:
 
 
 def _routing_notes(linked: list[Endpoint], reached: set[UUID]) -> list[str]:
+    """Explain why endpoints of the source (`linked`) skip or hold the test. Those in `reached` got a delivery."""
     if not linked:
         return ["A test goes only to endpoints that have this source, and none does. Set an endpoint's source."]
     notes = []

@@ -1,7 +1,8 @@
 """Remember a Kafka cluster's brokers, outages and quotas.
 
-A timeout replaces the endpoint's connections and their connector, so this state is kept apart from them. The
-"bootstrap" brokers are those in the endpoint's URL. The "advertised" ones come from the cluster's metadata.
+After a timeout, Relay replaces the endpoint's connector and its connections. This state is separate so that it
+survives. The "bootstrap" brokers are those in the endpoint's URL. The "advertised" ones come from the cluster's
+metadata. A "lookup" is a request for that metadata.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import NamedTuple
 from relay.transports.kafka.url import Broker
 
 OUTAGE_GAP_SECONDS = 60.0
-"""A partition that has not failed for this long is assumed to work again. A success is remembered as long."""
+"""A partition that has not failed for this long is assumed to work again. A success also counts for this long."""
 
 MAX_REMEMBERED_BROKERS = 16
 """The limit on advertised brokers. A lookup may have to try all of them before it reaches a bootstrap broker."""
@@ -34,22 +35,26 @@ class Cluster:
         """Whether the cluster has ever confirmed one of this process's records."""
         self._bootstrap = bootstrap
         self._id: str | None = None
-        self._outages: dict[int, _Outage] = {}
-        self._confirmed_at: dict[int, float] = {}
+        self._outages: dict[int, _Outage] = {}  # By partition.
+        self._confirmed_at: dict[int, float] = {}  # Each partition's latest success, unless it has failed since.
 
     def is_foreign(self, broker: Broker, cluster_id: str | None) -> bool:
-        """Return whether a discovered address now belongs to another cluster. Only the URL can name a new one."""
+        """Return whether an advertised broker's address now belongs to another cluster.
+
+        A bootstrap broker is never foreign, because the endpoint's URL decides which cluster is the right one.
+        """
         return broker not in self._bootstrap and cluster_id != self._id
 
     def learn(self, source: Broker, cluster_id: str | None, advertised: Sequence[Broker]) -> None:
         """Store the brokers that `source` advertised, ahead of the bootstrap brokers.
 
-        The list starts after `source`, so that the next lookup asks another broker. An isolated one has stale metadata.
+        The list is rotated to start after `source`, so that the next lookup asks another broker. That matters because
+        a broker that is cut off from its cluster has stale metadata.
         """
         start = advertised.index(source) + 1 if source in advertised else 0
-        listed = [broker for broker in self.brokers if broker in self._bootstrap]
-        in_turn = [*advertised[start:], *advertised[:start]][:MAX_REMEMBERED_BROKERS]
-        self.brokers = list(dict.fromkeys((*in_turn, *listed)))
+        bootstrap = [broker for broker in self.brokers if broker in self._bootstrap]
+        rotated = [*advertised[start:], *advertised[:start]][:MAX_REMEMBERED_BROKERS]
+        self.brokers = list(dict.fromkeys((*rotated, *bootstrap)))
         self.throttled_until = {broker: until for broker, until in self.throttled_until.items() if broker in advertised}
         self._id = cluster_id
 

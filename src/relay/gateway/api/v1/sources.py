@@ -36,7 +36,7 @@ from relay.web.public_url import base_url
 router = Router("credentials")
 
 _ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
-_NO_SECRET = SourceRotation.model_validate({})
+_EMPTY_ROTATION = SourceRotation.model_validate({})
 
 
 @router.operation(
@@ -116,7 +116,7 @@ class _RotationRoute(LenientJsonRoute):
     route_class=_RotationRoute,
 )
 async def rotate_source(
-    client: ApiClient, source_id: SourceId, request: Request, body: SourceRotation = _NO_SECRET
+    client: ApiClient, source_id: SourceId, request: Request, body: SourceRotation = _EMPTY_ROTATION
 ) -> SourceRotated:
     """Rotate a source's secret. The old secret keeps working until it expires. A source has at most two secrets.
 

@@ -4,9 +4,11 @@ A vendor may hang up after a few seconds and never retry, so reading a body neve
 temporary file. The complete request then waits for a turn: a share of the memory in which to verify and store it. A
 slow sender therefore holds no turn. Small requests need neither a file nor a turn.
 
-A request's `Owner` is its (organization, tenant, source). To expand a body is to decompress it. If a large expanded
-body yields no event, its source must rest (pause) before its next expansion, so that forged requests cannot monopolize
-the CPU.
+A request's `Owner` is its (organization, tenant, source).
+
+To "expand" a body is to decompress it, which costs CPU time even for a forged request. If a body expands to a large
+size and yields no event, its source must "rest": its next expansion is delayed. Forged requests therefore cannot
+monopolize the CPU.
 """
 
 from __future__ import annotations
@@ -61,11 +63,11 @@ class Uploads:
     def __init__(self, runtime: Runtime, limits: UploadLimits) -> None:
         self._runtime = runtime
         self._limits = limits
-        in_memory = min(limits.spool_bytes, buffer_limit(usable_memory() // 8))
-        self._free = limits.spool_bytes if limits.directory else in_memory  # The bytes left for spooling.
+        max_in_memory = min(limits.spool_bytes, buffer_limit(usable_memory() // 8))
+        self._free = limits.spool_bytes if limits.directory else max_in_memory  # The bytes left for spooling.
         self._spooled: dict[Upload, int] = {}  # The bytes of each upload, oldest first.
         self._turns = PayloadMemory(limits.turn_bytes, limits.wait_seconds)
-        # One queue for each organization and each tenant, which its tenants or sources pass through in rotation.
+        # Locks that are granted round-robin: one per organization for its tenants, and one per tenant for its sources.
         self._queues: WeakValueDictionary[Owner, FairLock] = WeakValueDictionary()
         # Only one request of each source waits for an expansion at a time.
         self._expanding: WeakValueDictionary[Owner, asyncio.Lock] = WeakValueDictionary()
@@ -76,7 +78,10 @@ class Uploads:
         return tempfile.TemporaryFile(dir=directory) if directory else io.BytesIO()
 
     def reserve(self, upload: Upload, size: int) -> None:
-        """Take space for more of an upload. If none is left, drop the newest uploads of the largest user."""
+        """Take spool space for `size` more bytes of an upload.
+
+        If too little is left, drop the newest uploads of the owner that holds the most, which may include this one.
+        """
         self._spooled[upload] = self._spooled.get(upload, 0) + size
         self._free -= size
         while self._free < 0:
@@ -91,9 +96,10 @@ class Uploads:
         self._free += self._spooled.pop(upload, 0)
 
     async def take_turn(self, owner: Owner, size: int, *, expands: bool) -> None:
-        """Wait for memory. Organizations take turns, as do the tenants of each and the sources of each tenant."""
+        """Wait for `size` bytes of memory. Turns are given round-robin by organization, tenant and source."""
         try:
             async with asyncio.timeout(self._limits.wait_seconds), AsyncExitStack() as stack:
+                # Before an expansion, wait until the source's rest has ended.
                 if expands:
                     await stack.enter_async_context(self._expanding.setdefault(owner, asyncio.Lock()))
                     now = self._runtime.monotonic()
@@ -122,12 +128,12 @@ class Uploads:
 class Upload:
     """One request's temporary file and turn. `size` is 0 unless the body went to the file."""
 
-    threshold = LARGE_BYTES
+    threshold = LARGE_BYTES  # `relay.web.bodies` writes a body here only if it is larger than this.
 
     def __init__(self, uploads: Uploads, owner: Owner) -> None:
         self.owner = owner
         self.size = 0
-        self._turn = 0  # The bytes of memory that its turn holds.
+        self._turn_bytes = 0  # The bytes of memory that its turn holds.
         self._uploads = uploads
         self._file: IO[bytes] | None = None
         self._is_dropped = False
@@ -151,7 +157,7 @@ class Upload:
         If the body then expands but yields no event, call `Uploads.rest` before the next `await`.
         """
         await self._uploads.take_turn(self.owner, size, expands=expands)
-        self._turn = size
+        self._turn_bytes = size
 
     def read(self) -> bytes:
         """Return the body, and free its file."""
@@ -169,8 +175,8 @@ class Upload:
 
     def close(self) -> None:
         self._delete_file()
-        if self._turn:
-            self._uploads.release_turn(self._turn)
+        if self._turn_bytes:
+            self._uploads.release_turn(self._turn_bytes)
 
     def _raise_if_dropped(self) -> None:
         if self._is_dropped:
@@ -184,6 +190,7 @@ class Upload:
 
 
 def expands_to_large(request: VendorRequest) -> bool:
+    """Return whether the body decompresses to more than `LARGE_BYTES`."""
     try:
         request.decompressed(LARGE_BYTES)
     except ExpandsTooFar:

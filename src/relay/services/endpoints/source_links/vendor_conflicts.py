@@ -28,7 +28,10 @@ async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[l
 
 
 async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, change: EndpointChange) -> list[str]:
-    """Return why the change must turn off `sign_as_vendor`, as warnings. The list is empty if it need not."""
+    """Return why the change must turn off `sign_as_vendor`, as warnings. The list is empty if it need not.
+
+    `change` is the request, and `update` is the function that applies it to a configuration.
+    """
     given = change.model_fields_set
     if not old.config.sign_as_vendor or given & {"source", "sign_as_vendor"} or given.isdisjoint(_CAN_CONFLICT):
         return []
@@ -45,9 +48,9 @@ async def needs_same_body(ctx: Context, endpoint: Endpoint) -> bool:
 
 async def _load_sources(ctx: Context, endpoints: Sequence[Endpoint]) -> list[SigningSource]:
     """Return each endpoint's vendor source. An endpoint without `sign_as_vendor` gets an empty placeholder."""
-    handlers = {}
+    source_names = {}
     for endpoint in endpoints:
         if endpoint.config.sign_as_vendor:
-            handlers[endpoint.id] = endpoint.config.source or ""
-    sources = await ctx.deps.destinations.signing_sources(handlers) if handlers else {}
+            source_names[endpoint.id] = endpoint.config.source or ""
+    sources = await ctx.deps.destinations.signing_sources(source_names) if source_names else {}
     return [sources.get(endpoint.id, SigningSource("", None, None)) for endpoint in endpoints]

@@ -25,7 +25,7 @@ MAX_SEQUENCE_NUMBER_LENGTH = 129
 
 
 class AwsConnector(ABC):
-    """The part that all services share."""
+    """The base class of the connectors, one for each AWS service."""
 
     def __init__(self, route: Route, network: Network) -> None:
         self._route = route
@@ -75,7 +75,7 @@ class _EventBridge(AwsConnector):
         return (await self._client.call(call, attempt)).confirm("EventId")
 
     async def _require_bus(self, attempt: Attempt) -> None:
-        if attempt.clock() < self._next_check_at:
+        if attempt.clock() < self._next_check_at:  # Another attempt has just checked.
             return
         response = await self._client.call(calls.describe_event_bus(self._resource), attempt)
         if not response.is_complete_success or "Arn" not in response.fields:
