@@ -53,7 +53,7 @@ class Retries:
             except (ApiError, NoResponse) as error:
                 failures += 1
                 requested = error.retry_after_seconds if isinstance(error, ApiError) else 0
-                cause = str(error).partition(". ")[0]  # The advice applies only if the last try fails.
+                cause = str(error).partition(". ")[0]  # Drop the advice, which is for a final failure.
                 if not (self._is_worth_retrying(error) and self.wait(failures, cause, requested)):
                     raise
             else:

@@ -1,7 +1,8 @@
 """Read and write a RabbitMQ queue.
 
 RabbitMQ deals messages to a queue's consumers in turn, which loses their order. A forwarder therefore reads only while
-it holds a lock: an empty, exclusive queue that ends with its connection. Quorum queues ignore exclusive consumers.
+it holds a lock. The lock is an empty, exclusive queue, which RabbitMQ deletes when its connection closes. An exclusive
+consumer cannot serve as the lock, because quorum queues ignore that flag.
 
 A stream is not supported. It ignores acknowledgments, and AMQP 0-9-1 has no place to store a consumer's offset.
 
@@ -53,6 +54,7 @@ MAX_PREFETCH_MESSAGES, PREFETCH_BYTES = 10_000, 64 * 1024 * 1024
 """The bounds on a subscription that reads past a rate-limited tenant. RabbitMQ pushes this much into memory."""
 
 RECEIVE_BYTES = 8 * 1024 * 1024
+"""One `receive` stops adding messages once they reach this size."""
 
 MAX_SUBSCRIPTIONS = 30
 """The most subscriptions that may have unacknowledged messages.
@@ -61,7 +63,11 @@ Keep this at 32 or less. After a disconnect, a quorum queue may requeue more sub
 """
 
 MAX_REDELIVERIES = 10
-"""Half of a quorum queue's default limit. Each consumer timeout counts against all of the held messages."""
+"""The reader stops replacing its subscription while it holds a message that was redelivered this many times.
+
+This is half of a quorum queue's default delivery limit. Each consumer timeout counts as a delivery of every held
+message.
+"""
 
 _STREAM = (
     "it is a stream, which does not record a reader's position, so a restart would skip messages. "
@@ -86,7 +92,7 @@ async def _setup_errors() -> AsyncIterator[None]:
 
 
 class RabbitMqQueue:
-    """A queue or, for dead letters, an exchange."""
+    """A queue or, for dead letters, an exchange. For a queue, `exchange.routing_key` is the queue's name."""
 
     def __init__(self, exchange: Exchange, login: Login) -> None:
         self.url = exchange.url.replace("?routing_key=", "?queue=")
@@ -102,10 +108,10 @@ class RabbitMqQueue:
         try:
             await channel.queue_declare(f"relay-forward.{sha256(self._queue.encode()).hexdigest()}", exclusive=True)
         except exceptions.ChannelLockedResource as error:
-            raise Standby from error
+            raise Standby from error  # Another forwarder holds the lock.
         if await self._is_stream(channel.connection):
             raise Unsupported(_STREAM)
-        # This also waits until the previous forwarder's messages are back in the queue.
+        # Requiring no consumers also keeps this forwarder out until the previous one's messages are back in the queue.
         if (await channel.queue_declare(self._queue, passive=True)).consumer_count:
             raise BrokerError("the queue has another consumer; stop it, or give Relay its own queue")
         max_prefetch = self._reader.max_prefetch if self._reader else MAX_PREFETCH_MESSAGES
@@ -160,7 +166,7 @@ class RabbitMqQueue:
 
 
 class _Handle(NamedTuple):
-    """A delivery without its channel, body and headers."""
+    """The data needed to acknowledge or copy a received message. `route` is its exchange and routing key."""
 
     delivery_tag: int
     consumer_tag: str | None
@@ -171,7 +177,7 @@ class _Handle(NamedTuple):
 
 class _Reader:
     def __init__(self, channel: AbstractChannel, queue: str, max_prefetch: int) -> None:
-        self.limit: str | None = None
+        self.limit: str | None = None  # Why the latest `receive` could not read further.
         self.max_prefetch = max_prefetch
         self._channel = cast("aiormq.Channel", channel)
         self._queue = queue
@@ -183,10 +189,13 @@ class _Reader:
         self._tag = ""  # The current subscription's consumer tag.
         self._prefetch = 0  # The current subscription's prefetch limit.
         self._held: Counter[str | None] = Counter()  # The received, unacknowledged messages, by consumer tag.
-        self._near_limit = 0  # How many of those have reached `MAX_REDELIVERIES`.
+        self._held_near_limit = 0  # How many of those have reached `MAX_REDELIVERIES`.
 
     async def subscribe(self, prefetch: int) -> None:
-        """Replace the subscription, whose prefetch limit cannot be raised. Its messages stay reserved."""
+        """Start a subscription and cancel the previous one, whose unacknowledged messages stay reserved.
+
+        This is the way to get more messages, because a subscription's prefetch limit cannot be raised.
+        """
         self._prefetch = prefetch
         await self._channel.basic_qos(prefetch_count=prefetch)
         self._subscriptions += 1
@@ -213,12 +222,13 @@ class _Reader:
     async def receive(self, *, wait: bool) -> list[Message]:
         self._check_subscription()
         self.limit = None
-        if self._held[self._tag] >= self._prefetch:
-            if self._near_limit or len(self._held) >= MAX_SUBSCRIPTIONS:
-                self.limit = _NEAR_DELIVERY_LIMIT if self._near_limit else _HOLDS_TOO_MANY
+        if self._held[self._tag] >= self._prefetch:  # RabbitMQ sends this subscription no more messages.
+            if self._held_near_limit:
+                self.limit = _NEAR_DELIVERY_LIMIT
+            elif len(self._held) >= MAX_SUBSCRIPTIONS:
+                self.limit = _HOLDS_TOO_MANY
             else:
-                prefetch = min(self._held.total(), self.max_prefetch, int(PREFETCH_BYTES / self._average_bytes))
-                await self.subscribe(max(prefetch, PREFETCH_MESSAGES))
+                await self.subscribe(self._next_prefetch())
                 wait = True
         messages = []
         with suppress(TimeoutError):
@@ -230,15 +240,21 @@ class _Reader:
             size += _size(messages[-1])
         self._delivered_bytes -= size
         self._held.update(message.handle.consumer_tag for message in messages)
-        self._near_limit += _count_near_limit(messages)
+        self._held_near_limit += _count_near_limit(messages)
         return messages
+
+    def _next_prefetch(self) -> int:
+        """Return a new subscription's prefetch limit: the number of held messages, within the bounds on memory."""
+        fits_in_memory = int(PREFETCH_BYTES / self._average_bytes)
+        prefetch = min(self._held.total(), self.max_prefetch, fits_in_memory)
+        return max(prefetch, PREFETCH_MESSAGES)
 
     async def acknowledge(self, messages: Sequence[Message], /) -> None:
         self._check_subscription()
         for message in messages:
             await self._channel.basic_ack(message.handle.delivery_tag)
         self._held -= Counter(message.handle.consumer_tag for message in messages)
-        self._near_limit -= _count_near_limit(messages)
+        self._held_near_limit -= _count_near_limit(messages)
         # An ack has no reply. The reply to this call shows that the channel has processed them.
         await self._channel.basic_qos(prefetch_count=self._prefetch)
 
@@ -267,7 +283,7 @@ def _parse(delivered: DeliveredMessage) -> Message:
     if properties.message_type and not any(name.lower() == "type" for name, _ in headers):
         headers.append(("type", properties.message_type.encode()))
     key = next((value for name, value in headers if name.lower() == ordering_key.HEADER), None)
-    count = amqp_headers.get("x-delivery-count")  # Only quorum queues count.
+    count = amqp_headers.get("x-delivery-count")  # Only quorum queues, which limit deliveries, set this.
     is_at_risk = bool(delivered.redelivered) and count is not None
     redeliveries = count if is_at_risk and isinstance(count, int) else 0
     route = (delivered.exchange, delivered.routing_key)
@@ -280,6 +296,7 @@ def _count_near_limit(messages: Sequence[Message]) -> int:
 
 
 def _size(message: Message) -> int:
+    # The extra byte keeps the average size above zero, because `_next_prefetch` divides by it.
     return 1 + len(message.body or b"") + sum(len(name) + len(value) for name, value in message.headers)
 
 

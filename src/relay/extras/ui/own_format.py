@@ -15,23 +15,30 @@ from relay.domain.endpoints.own_format import parse_format
 from relay.domain.vendors.schemes import HEADER_PLACEHOLDER, PLACEHOLDER, Hmac
 
 _TIME_NAMES = {"seconds": "Unix seconds", "milliseconds": "Unix milliseconds", "iso8601": "ISO 8601"}
-_PYTHON = {
+
+# Source code that decodes the secret, by key encoding.
+_PYTHON_KEY = {
     "text": "secret.encode()",
     "hex": "bytes.fromhex(secret)",
     "base64": 'base64.b64decode(secret.removeprefix("whsec_") + "==")',
+}
+_NODE_KEY = {
+    "text": "secret",
+    "hex": 'Buffer.from(secret.replaceAll(" ", ""), "hex")',
+    "base64": 'Buffer.from(secret.replace(/^whsec_/, ""), "base64")',
+}
+
+# Source code that converts the request's timestamp to Unix seconds, by timestamp format.
+_PYTHON_SECONDS = {
     "seconds": "int(stamp)",
     "milliseconds": "int(stamp) / 1000",
     "iso8601": 'datetime.datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()',
 }
-_NODE = {
-    "text": "secret",
-    "hex": 'Buffer.from(secret.replaceAll(" ", ""), "hex")',
-    "base64": 'Buffer.from(secret.replace(/^whsec_/, ""), "base64")',
+_NODE_SECONDS = {
     "seconds": "Number(stamp)",
     "milliseconds": "Number(stamp) / 1000",
     "iso8601": "Date.parse(stamp) / 1000",
 }
-"""The expressions that decode each key encoding and timestamp format."""
 
 _USAGE = "Pass the raw request body, before you parse it as JSON."
 _ROTATION = "During a rotation, accept a request if either secret verifies it."
@@ -39,11 +46,12 @@ _ROTATION = "During a rotation, accept a request if either secret verifies it."
 
 def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     """Yield the label, the literal text and the explanation of each part of a format."""
-    scheme, key = parse_format(hmac), _key_encoding(hmac)
+    scheme, key_encoding = parse_format(hmac), _key_encoding(hmac)
     joiner = scheme.separator or scheme.joiner
-    value = (f"{scheme.timestamp_prefix}{{timestamp}}{joiner}" if scheme.timestamp_prefix else "") + scheme.prefix
-    yield "Header", f"{hmac['header']}: {value}{{signature}}", ""
-    secret = "the secret's text" if key == "text" else f"the secret, decoded from {key}"
+    timestamp_item = f"{scheme.timestamp_prefix}{{timestamp}}{joiner}" if scheme.timestamp_prefix else ""
+    before_signature = timestamp_item + scheme.prefix
+    yield "Header", f"{hmac['header']}: {before_signature}{{signature}}", ""
+    secret = "the secret's text" if key_encoding == "text" else f"the secret, decoded from {key_encoding}"
     encoding = "uppercase hex" if scheme.is_uppercase else scheme.encoding
     yield "Signature", "", f"HMAC-{scheme.algorithm.upper()} in {encoding}. The key is {secret}."
     yield "Signed text", json.dumps(scheme.signed_text)[1:-1], ""  # Escape line breaks, but add no quotes.
@@ -54,80 +62,84 @@ def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
         yield "Timestamp header", hmac["timestamp_header"], f"in {_TIME_NAMES[unit]}"
     if scheme.lists_signatures:
         second_prefix = "" if scheme.shares_prefix else scheme.prefix
-        yield "During a rotation", f"{value}{{new}}{joiner}{second_prefix}{{old}}", ""
+        yield "During a rotation", f"{before_signature}{{new}}{joiner}{second_prefix}{{old}}", ""
 
 
 def python_code(hmac: Mapping[str, Any], secret: str) -> str:
-    """Return a Python module with a `verify` function. `header` and `part` return source code for expressions."""
+    """Return the source code of a Python module whose `verify` function checks a request's signature."""
     scheme = parse_format(hmac)
 
-    def header(name: str) -> str:
+    def header_code(name: str) -> str:
         return f'headers.get({json.dumps(name.lower())}, "")'
 
-    def part(text: str) -> str:
+    def part_code(text: str) -> str:
         if text.startswith(HEADER_PLACEHOLDER):
-            return f'{header(text[len(HEADER_PLACEHOLDER) : -1])}.encode("latin-1")'
-        known = {"{body}": "body", "{timestamp}": "stamp.encode()", "{url}": "url.encode()"}
-        return known.get(text, f"b{json.dumps(text)}")
+            return f'{header_code(text[len(HEADER_PLACEHOLDER) : -1])}.encode("latin-1")'
+        placeholders = {"{body}": "body", "{timestamp}": "stamp.encode()", "{url}": "url.encode()"}
+        return placeholders.get(text, f"b{json.dumps(text)}")
 
-    value, result = header(scheme.header), "is_signed"
+    signature_header, result = header_code(scheme.header), "is_signed"
     if scheme.timestamp_prefix:
-        value += f".removeprefix({json.dumps(scheme.timestamp_prefix)})"
-    items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
+        signature_header += f".removeprefix({json.dumps(scheme.timestamp_prefix)})"
+    items = f"{signature_header}.split({_quoted_joiner(scheme)})" if _is_list(scheme) else f"[{signature_header}]"
     lines = ["headers = {name.lower(): value for name, value in headers.items()}", f"items = {items}"]
     if "{timestamp}" in scheme.signed_text:
-        stamp = "items[0]" if scheme.timestamp_prefix else header(scheme.timestamp_header or "")
+        stamp = "items[0]" if scheme.timestamp_prefix else header_code(scheme.timestamp_header or "")
         lines.append(f"stamp = {stamp}")
-        result += f" and abs(time.time() - {_PYTHON[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+        signed_at = _PYTHON_SECONDS[_time_format(hmac)]
+        result += f" and abs(time.time() - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
     in_hex = "digest.hex().upper().encode()" if scheme.is_uppercase else "digest.hex().encode()"
     lines += [
-        f"message = {' + '.join(map(part, _parts(scheme)))}",
-        f'digest = hmac.digest({_PYTHON[_key_encoding(hmac)]}, message, "{scheme.algorithm}")',
+        f"message = {' + '.join(map(part_code, _parts(scheme)))}",
+        f'digest = hmac.digest({_PYTHON_KEY[_key_encoding(hmac)]}, message, "{scheme.algorithm}")',
         f"expected = {in_hex if scheme.encoding == 'hex' else 'base64.b64encode(digest)'}",
         "is_signed = any(hmac.compare_digest(expected, each.encode()[-len(expected):]) for each in items)",
         f"return {result}",
     ]
     body = "".join(f"    {line}\n" for line in lines)
     modules = ", ".join(name for name in ("base64", "datetime", "hmac", "time") if f"{name}." in body)
-    start = f"import {modules}\n\nSECRET = {json.dumps(secret, ensure_ascii=False)}"
-    start += f"\n\n\n# {_USAGE}\n# {_ROTATION}\n"
-    return f"{start}def verify({_parameters(scheme)}, secret=SECRET):\n{body}"
+    preamble = f"import {modules}\n\nSECRET = {json.dumps(secret, ensure_ascii=False)}"
+    preamble += f"\n\n\n# {_USAGE}\n# {_ROTATION}\n"
+    return f"{preamble}def verify({_parameters(scheme)}, secret=SECRET):\n{body}"
 
 
 def node_code(hmac: Mapping[str, Any], secret: str) -> str:
     """Return the same as `python_code`, for Node."""
     scheme = parse_format(hmac)
 
-    def header(name: str) -> str:
+    def header_code(name: str) -> str:
         return f'headers[{json.dumps(name.lower())}] ?? ""'
 
-    def part(text: str) -> str:
+    def part_code(text: str) -> str:
         if text.startswith(HEADER_PLACEHOLDER):
-            return f'{header(text[len(HEADER_PLACEHOLDER) : -1])}, "latin1"'
+            return f'{header_code(text[len(HEADER_PLACEHOLDER) : -1])}, "latin1"'
         return {"{body}": "body", "{timestamp}": "stamp", "{url}": "url"}.get(text, json.dumps(text))
 
-    value, result = f"({header(scheme.header)})", "isSigned"
+    signature_header, result = f"({header_code(scheme.header)})", "isSigned"
     if scheme.timestamp_prefix:
-        value += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")'
-    items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
+        signature_header += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")'
+    items = f"{signature_header}.split({_quoted_joiner(scheme)})" if _is_list(scheme) else f"[{signature_header}]"
     lines = [f"const items = {items};"]
     if "{timestamp}" in scheme.signed_text:
-        stamp = "items[0]" if scheme.timestamp_prefix else header(scheme.timestamp_header or "")
+        stamp = "items[0]" if scheme.timestamp_prefix else header_code(scheme.timestamp_header or "")
         lines.append(f"const stamp = {stamp};")
-        result += f" && Math.abs(Date.now() / 1000 - {_NODE[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+        signed_at = _NODE_SECONDS[_time_format(hmac)]
+        result += f" && Math.abs(Date.now() / 1000 - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
     case = ".toUpperCase()" if scheme.is_uppercase else ""
-    updates = "".join(f".update({part(text)})" for text in _parts(scheme))
+    updates = "".join(f".update({part_code(text)})" for text in _parts(scheme))
     lines += [
-        f'const hmac = createHmac("{scheme.algorithm}", {_NODE[_key_encoding(hmac)]}){updates};',
+        f'const hmac = createHmac("{scheme.algorithm}", {_NODE_KEY[_key_encoding(hmac)]}){updates};',
         f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"){case});',
         "const given = items.map((each) => Buffer.from(each.slice(-expected.length)));",
         "const isSigned = given.some((each) => each.length === expected.length && timingSafeEqual(each, expected));",
         f"return {result};",
     ]
     body = "".join(f"  {line}\n" for line in lines)
-    start = f'const {{ createHmac, timingSafeEqual }} = require("node:crypto");\n\nconst SECRET = {json.dumps(secret)};'
-    start += f"\n\n// {_USAGE}\n// {_ROTATION}\n"
-    return f"{start}function verify({_parameters(scheme)}, secret = SECRET) {{\n{body}}}\n"
+    preamble = (
+        f'const {{ createHmac, timingSafeEqual }} = require("node:crypto");\n\nconst SECRET = {json.dumps(secret)};'
+    )
+    preamble += f"\n\n// {_USAGE}\n// {_ROTATION}\n"
+    return f"{preamble}function verify({_parameters(scheme)}, secret = SECRET) {{\n{body}}}\n"
 
 
 def _key_encoding(hmac: Mapping[str, Any]) -> str:
@@ -135,7 +147,10 @@ def _key_encoding(hmac: Mapping[str, Any]) -> str:
 
 
 def _time_format(hmac: Mapping[str, Any], field: str = "timestamp_format") -> str:
-    """Return the way to parse a time. ISO 8601 parsers read any precision."""
+    """Return "seconds", "milliseconds" or "iso8601".
+
+    "iso8601_milliseconds" becomes "iso8601", because ISO 8601 parsers read any precision.
+    """
     name: str = hmac.get(field) or hmac.get("timestamp_format") or "seconds"
     return name.removesuffix("_milliseconds")
 
@@ -144,7 +159,7 @@ def _is_list(scheme: Hmac) -> bool:
     return scheme.lists_signatures or bool(scheme.timestamp_prefix)
 
 
-def _joiner(scheme: Hmac) -> str:
+def _quoted_joiner(scheme: Hmac) -> str:
     return json.dumps(scheme.separator or scheme.joiner)
 
 

@@ -24,6 +24,7 @@ IN_FLIGHT_SECONDS = 0.25
 """The normal delivery time. A backlog of up to this many seconds of traffic does not count as growing."""
 
 MAX_GROWTH_RATIO = 1.5
+"""A backlog counts as flat if it ends at most this many times as large as it was halfway through the load."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,13 +41,12 @@ class BacklogTrend:
     @property
     def is_flat(self) -> bool:
         """Return whether Relay kept up with the load, meaning that neither deliveries nor requests piled up."""
-        # A count is flat if it grew by at most `MAX_GROWTH_RATIO` times between the halfway point and the end, or if it
-        # ended no higher than the number of deliveries normally in flight.
-        return all(
-            waiting[-1] <= max(MAX_GROWTH_RATIO * waiting[1], self.under_way)
-            for waiting in (self.owed, self.unanswered)
-            if waiting
-        )
+        return all(self._stayed_flat(counts) for counts in (self.owed, self.unanswered) if counts)
+
+    def _stayed_flat(self, counts: tuple[int, ...]) -> bool:
+        """Return whether a count grew little in the second half, or ended no higher than the usual number in flight."""
+        halfway, final = counts[1], counts[-1]
+        return final <= max(MAX_GROWTH_RATIO * halfway, self.under_way)
 
 
 @dataclass(slots=True)
@@ -55,6 +55,9 @@ class LoadObserver:
 
     `sink` is the server that stands in for all endpoints. `seconds` is the load's duration.
     `rate` is in deliveries per second. `trees` maps each component's name to the PID of its root process.
+
+    `samples` has each component's memory use, as (elapsed seconds, MiB). `backlog` and `unanswered` get one count per
+    quarter, for the `BacklogTrend`.
     """
 
     env: BenchEnvironment
@@ -74,20 +77,20 @@ class LoadObserver:
     async def until_done(self, generator: ChildProcess) -> dict[str, Any]:
         """Take samples until all requests have completed, and return the generator's results."""
         await self._sample_memory(0.0)
-        parts_before = 0
+        quarters_before = 0
         while True:
             line = await asyncio.to_thread(generator.read_json)
             if "statuses" in line:  # Only the final line has this field.
                 return line
-            parts_sent = int(line["share"] * self.parts)
-            # The number of quarters of the load that have ended since the previous line.
-            quarters = parts_sent * QUARTERS // self.parts - parts_before * QUARTERS // self.parts
-            parts_before = parts_sent
+            parts_sent = int(line["share"] * self.parts)  # `share` is the fraction of the requests sent so far.
+            quarters_sent = parts_sent * QUARTERS // self.parts
+            new_quarters = quarters_sent - quarters_before
+            quarters_before = quarters_sent
             self._report_progress(line)
-            if quarters:  # Several quarters can pass at once if the generator was delayed.
+            if new_quarters:  # Several quarters can pass at once if the generator was delayed.
                 pending = max(0, await self.env.count_pending() - int(line["undeliverable"]))
-                self.backlog += [pending] * quarters
-                self.unanswered += [int(line["posted"] - line["completed"])] * quarters
+                self.backlog += [pending] * new_quarters
+                self.unanswered += [int(line["posted"] - line["completed"])] * new_quarters
             await self._sample_memory(line["elapsed"])
 
     async def _sample_memory(self, elapsed: float) -> None:

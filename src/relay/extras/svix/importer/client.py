@@ -34,10 +34,11 @@ Json = dict[str, Any]
 
 # Errors that concern only the requested item.
 _ITEM_STATUSES = frozenset({400, 404, 409, 413, 422})
+# The server lacks the resource (404) or the operation (501).
 _ABSENT_STATUSES = frozenset({404, 501})
 
-_FIELDS = frozenset({"data", "enabled", "headers", "id", "key", "matches", "name", "url"})
-"""Every response that an import reads has at least one of these. A proxy's or a login page's has none."""
+_SVIX_FIELDS = frozenset({"data", "enabled", "headers", "id", "key", "matches", "name", "url"})
+"""Every response that an import reads has at least one of these fields. A proxy's response or a login page has none."""
 
 
 class Rejected(CommandFailed):
@@ -50,7 +51,11 @@ class Forbidden(CommandFailed):
 
 @dataclass(frozen=True)
 class Server:
-    """A server's name in messages, its address, its token, and the variable that the token comes from."""
+    """A Svix or Relay server to call.
+
+    Messages call it `name`. `variable` is the environment variable that holds its token. `tenant` is sent as the
+    `Relay-Tenant` header.
+    """
 
     name: str
     url: str
@@ -91,8 +96,8 @@ class SvixClient:
         # A 404 or 409 without Svix's `detail` suggests a wrong URL, so it is reported as unexpected below.
         if response.is_error and ("detail" in document or response.status_code not in (404, 409)):
             raise self._failure(response)
-        is_written = response.status_code == HTTPStatus.NO_CONTENT and response.request.method != "GET"
-        if is_written or (response.is_success and _FIELDS & document.keys()):
+        is_empty_write_response = response.status_code == HTTPStatus.NO_CONTENT and response.request.method != "GET"
+        if is_empty_write_response or (response.is_success and _SVIX_FIELDS & document.keys()):
             return document
         raise self._unexpected(path, describe(response))
 
@@ -106,39 +111,45 @@ class SvixClient:
             yield page["data"]
             if page.get("done"):
                 return
-            if page.get("iterator") in (None, query.get("iterator")):
+            next_iterator = page.get("iterator")  # Svix calls a cursor an iterator.
+            if next_iterator is None or next_iterator == query.get("iterator"):
                 raise CommandFailed(f"{self.server.name} returned an incomplete page of {path} without a new iterator.")
-            query["iterator"] = page["iterator"]
+            query["iterator"] = next_iterator
 
     def by_key(self, key: str, path: str, **query: str | int) -> dict[str, Json]:
         """Return a whole list, indexed by the field `key`."""
         return {item[key]: item for page in self.pages(path, **query) for item in page}
 
     def _send(self, method: str, path: str, body: Json | None, query: dict[str, str | int]) -> httpx.Response:
-        """Send a request. A write is repeated only after a 429, because otherwise it may have taken effect."""
+        """Send a request, and repeat it after a 429. Return the last response, even if it is an error.
+
+        A GET is also repeated after a network error or a 5xx other than 501. A write is not, because it may have taken
+        effect.
+        """
         name, delay = self.server.name, 0.0
         retries = count()
         while not self._stopped.wait(delay):
             retry = next(retries)
-            can_retry = method == "GET" and retry < ERROR_RETRIES
+            can_retry_error = method == "GET" and retry < ERROR_RETRIES
             delay = exponential_delay(FIRST_DELAY_SECONDS, retry, MAX_DELAY_SECONDS)
             try:
                 response = self._http.request(method, path, json=body, params=query)
             except httpx.HTTPError as error:
-                if not can_retry:
+                if not can_retry_error:
                     raise CommandFailed(f"{name} at {self.server.url} did not respond ({error}).") from error
                 continue
             if response.status_code == HTTPStatus.TOO_MANY_REQUESTS and retry < RATE_LIMIT_RETRIES:
                 requested = retry_after.parse(response.headers.get("retry-after", ""), datetime.now(UTC)) or 0.0
                 delay = max(delay, min(requested, MAX_RETRY_AFTER_SECONDS))
                 self._note(f"{name} returned 429. Waiting {delay:g} s.")
-            elif response.status_code in _ABSENT_STATUSES or not (response.is_server_error and can_retry):
+            elif response.status_code in _ABSENT_STATUSES or not (response.is_server_error and can_retry_error):
                 return response
         raise CommandFailed("The import was stopped.")
 
     def _failure(self, response: httpx.Response) -> CommandFailed:
         detail = (json_object(response) or {}).get("detail") or response.reason_phrase
         if isinstance(detail, list):
+            # Validation errors. Each `loc` is a field's path, after a first item such as "body".
             detail = "; ".join(f"{'.'.join(map(str, error['loc'][1:]))}: {error['msg']}" for error in detail)
         text = f"{self.server.name} returned {response.status_code}: {detail}"
         if response.status_code in _ITEM_STATUSES:

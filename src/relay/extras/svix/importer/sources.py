@@ -19,9 +19,10 @@ from relay.extras.svix.rules.endpoints import digest
 
 
 def source_label(server: Server) -> str:
-    """Return an import's label, `ORGANIZATION-TOKEN`: a hash of the URL and the JWT's subject, and a hash of the token.
+    """Return an import's label, which is two hashes: `ORGANIZATION-TOKEN`.
 
-    If the token is not a JWT, it stands in for the subject.
+    The first covers the URL and the JWT's subject, and the second the token. A token that is not a JWT stands in for
+    the subject.
     """
     try:
         _, claims, _ = server.token.split(".")

@@ -29,7 +29,7 @@ class LivePoller:
 
     def __init__(self, visit: PageVisit, listing: ListRequest) -> None:
         self._visit = visit
-        self._listing = listing
+        self._list_request = listing
         self._shown: Results | None = None
         self._paused_until = -math.inf
         self._last_duration = 0.0
@@ -52,10 +52,11 @@ class LivePoller:
     async def _read(self) -> Results | None:
         """Read the list. Return None if it has new events that too few database replicas have confirmed."""
         replication = self._visit.deps.services.barrier
-        # Note PostgreSQL's timeline first, so that events that a failover then loses do not count as confirmed.
+        # A failover changes PostgreSQL's timeline and can lose events. Reading the timeline before the list lets
+        # `confirmed` detect a failover in between.
         timeline = replication.timeline
         try:
-            page = await list_events(self._visit, self._listing)
+            page = await list_events(self._visit, self._list_request)
         except ProblemError as rejection:
             if rejection.problem.code is ErrorCode.BAD_FILTER:  # The customer was deleted or renamed.
                 raise reject(ErrorCode.NOT_FOUND, rejection.problem.detail) from None
@@ -66,6 +67,6 @@ class LivePoller:
             is_quorum_lost = replication.missing is not None
             if is_quorum_lost or not await replication.confirmed(timeline):
                 return None
-        # The rows omit events that were voided before the confirmation. None can be voided after it.
-        rows = await event_rows(self._visit, page.data, self._listing.fields["consumer"])
-        return Results.of(self._visit, self._listing, page, rows)
+        # `event_rows` omits events that were voided before the confirmation. No event can be voided after it.
+        rows = await event_rows(self._visit, page.data, self._list_request.fields["consumer"])
+        return Results.of(self._visit, self._list_request, page, rows)

@@ -1,8 +1,8 @@
 """Build the overview's cards for the three health signals.
 
-The signals are the commit latency, the age of the oldest open receipt, and the "inflow" of new dead letters. Each has a
-`verdict`, a usual range (`normal`) and two thresholds (`marks`). The critical level is called `page`. Every gauge has a
-text alternative, and a fixed scale from 0 to its `end`.
+The signals are the commit latency, the age of the oldest open receipt, and the number of new dead letters ("inflow").
+Each signal has a status (`verdict`), a usual range (`normal`) and two thresholds (`marks`): `warn` for a warning, and
+`page` for critical. A card draws these on a gauge, which is a bar with a fixed scale from 0 to `end`.
 """
 
 from __future__ import annotations
@@ -61,7 +61,10 @@ class Threshold:
 
 @dataclass(frozen=True, slots=True)
 class Gauge:
-    """The layout of a bar that shows a health signal's value. Positions are percentages of the bar's width."""
+    """The layout of a bar that shows a health signal's value. Positions are percentages of the bar's width.
+
+    `is_beyond` means that the value exceeds the scale. `summary` is the gauge's text alternative.
+    """
 
     value_at: str | None
     is_beyond: bool
@@ -96,16 +99,17 @@ def oldest_card(signals: SignalsShown) -> SignalCard:
     card = _card(oldest.seconds, oldest, as_json(oldest.marks), format_seconds, OPEN_END)
     if oldest.receipt_id is None:
         return card
+    # Only an organization has `customers`. Its oldest receipt can belong to one of them.
     customer = oldest.tenant if signals.customers else None
     return replace(card, url=tenant_url(f"/console/receipts/{oldest.receipt_id}", customer))
 
 
 def inflow_card(signals: SignalsShown) -> SignalCard:
-    """Show the tenant's endpoint with the most severe inflow of dead letters."""
+    """Build the card for the endpoint whose new dead letters have the worst verdict, and then the highest count."""
     inflow = signals.dead_letter_inflow
     if not inflow.data:
-        bar = _bar(0.0, None, as_json(inflow.marks), format_dead_letters, LETTERS_END, "0")
-        return SignalCard("0", "", STATES["normal"], bar)
+        bar = _gauge(0.0, None, as_json(inflow.marks), format_dead_letters, LETTERS_END, value_text="0")
+        return SignalCard(value="0", normal="", state=STATES["normal"], bar=bar)
     row = max(inflow.data, key=lambda candidate: (_SEVERITY.index(candidate.verdict), candidate.letters))
     marks = inflow_thresholds(as_json(row), as_json(inflow.marks))
     card = _card(float(row.letters), row, marks, format_dead_letters, LETTERS_END)
@@ -124,31 +128,33 @@ def _card(
     formatter: Callable[[float], str],
     end: float,
 ) -> SignalCard:
-    normal = "" if signal.normal is None else normal_range(as_json(signal.normal), formatter)
-    shown = "\N{EN DASH}" if value is None else formatter(value)
-    return SignalCard(shown, normal, STATES[signal.verdict], _bar(value, signal.normal, marks, formatter, end, shown))
+    normal_text = "" if signal.normal is None else normal_range(as_json(signal.normal), formatter)
+    value_text = "\N{EN DASH}" if value is None else formatter(value)
+    state = STATES[signal.verdict]
+    return SignalCard(value_text, normal_text, state, _gauge(value, signal.normal, marks, formatter, end, value_text))
 
 
-def _bar(
+def _gauge(
     value: float | None,
     normal: NormalShown | None,
     marks: MarksShown | Thresholds,
     formatter: Callable[[float], str],
     end: float,
-    shown: str,
+    value_text: str,
 ) -> Gauge:
     warn, page = marks["warn"], marks["page"]
     warning = "" if warn is None else f"warning at {formatter(warn)}, "
     low, high = (0.0, 0.0) if normal is None else (normal.low, normal.high)
     normal_text = NOT_KNOWN_YET if normal is None else normal_range(as_json(normal), formatter)
+    range_on_scale = min(high, end) - min(low, end)
     return Gauge(
         value_at=None if value is None else _position(value, end),
         is_beyond=value is not None and value > end,
         normal_at=None if normal is None else _position(low, end),
-        normal_width=_percent(max(min(high, end) - min(low, end), end * _MIN_RANGE_WIDTH) / end),
+        normal_width=_percent(max(range_on_scale, end * _MIN_RANGE_WIDTH) / end),
         warn=None if warn is None else _threshold(warn / end, formatter(warn)),
         page=_threshold(page / end, formatter(page)),
-        summary=f"{shown}, normal range {normal_text}; {warning}critical at {formatter(page)}",
+        summary=f"{value_text}, normal range {normal_text}; {warning}critical at {formatter(page)}",
     )
 
 

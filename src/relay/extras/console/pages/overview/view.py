@@ -48,19 +48,19 @@ ENDPOINTS = "/console/endpoints"
 MAX_ROWS, MAX_PROBLEMS, MAX_BACKLOGS = 5, 5, 3
 
 SLOW_COMMIT_SECONDS = 1.0
-"""Faster commits need no action, so only their signal shows them."""
+"""The lowest p99 commit latency that gets an alert. Faster commits need no action, so only their card shows them."""
 
 STALE_SECONDS = 90.0
 """The age at which the stored totals of an organization's customers cause a warning."""
 
-_HOLDS = {
+_BLOCKED_ADJECTIVES = {
     PAUSED: "paused",
     DISABLED: "disabled",
     "breaker": "failing",
     "rate_limit": "rate-limited",
     "retry_after": "throttled",
 }
-"""An adjective for the endpoints that each limit blocks. The others are busy."""
+"""An adjective for the endpoints that each limit blocks. For any other limit, it is "busy"."""
 
 _DISK_BADGES = {
     DiskState.OK: Status("Normal", "good"),
@@ -78,7 +78,7 @@ class Link(NamedTuple):
 
 _VENDORS_DO_NOT_RESEND = "A vendor will not send its events again, because Relay accepted them."
 
-_PROCESSES = Link("View settings", "/console/settings")
+_VIEW_SETTINGS = Link("View settings", "/console/settings")
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +94,7 @@ class DiskCard:
 
 @dataclass(frozen=True, slots=True)
 class Alert:
-    """A condition that needs action, and its next step. `error` is an error code."""
+    """A condition that needs action, and its next step. `tone` is "bad", "warn" or "note". `error` is an error code."""
 
     kind: str
     tone: str
@@ -129,9 +129,11 @@ class Statistic(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """The content of the overview page. `rows` belong below the alert of the kind `failing`.
+    """The content of the overview page.
 
-    `holds` counts the blocked endpoints by reason. `limited` has the backlogs that an endpoint's own limits cause.
+    `rows` is the table of endpoints below the alert whose kind is `failing`, and `more` links to the rest of them.
+    `holds` counts the blocked endpoints by reason. `limited` has the backlogs that an endpoint's own limits cause,
+    and `more_limited` counts those that are not listed.
     `commit`, `oldest` and `inflow` are the health signals. `customer_letters` counts the customers' new dead letters.
     """
 
@@ -168,14 +170,21 @@ def overview(
     snapshot: OldSnapshot | None = None,
     has_no_customer: bool = False,
 ) -> Overview:
+    """Build a tenant's overview.
+
+    `with_vendor_dead_letters` is not empty if some dead letters came from a vendor. `has_no_customer` means that an
+    organization's latest event that matched no endpoint was sent without a customer. `snapshot` is an old PostgreSQL
+    snapshot to warn about.
+    """
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
-    has_lasting_failures = customers is not None and customers.failing > _count_brief(tenant, signals, troubled)
-    failing_customers = customers if has_lasting_failures else None
+    failing_customers = None
+    if customers is not None and customers.failing > _count_briefly_failing_customers(tenant, signals, troubled):
+        failing_customers = customers
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
-    volume = None if disk is None else _disk_card(disk)
+    disk_card = None if disk is None else _disk_card(disk)
     alerts = [
-        *_disk_alerts(volume),
+        *_disk_alerts(disk_card),
         *_process_alerts(signals),
         *_failure_alerts(failing_customers, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
         *_problem_alerts(tenant, signals, has_no_customer=has_no_customer),
@@ -187,14 +196,14 @@ def overview(
     listed_backlogs = signals.limited_backlogs[:MAX_BACKLOGS]
     return Overview(
         is_organization=customers is not None,
-        alerts=sorted(alerts, key=lambda alert: alert.tone != "bad"),
+        alerts=sorted(alerts, key=lambda alert: alert.tone != "bad"),  # Critical alerts come first.
         rows=rows[:MAX_ROWS],
-        more=_more(failing_customers, rows),
+        more=_view_all_link(failing_customers, rows),
         backlog=_backlog(signals),
         holds=_holds(signals),
         limited=[(_limited_link(tenant, backlog, troubled), backlog) for backlog in listed_backlogs],
         more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
-        disk=volume,
+        disk=disk_card,
         backups=None if backups is None or backups.state is BackupState.EXTERNAL else describe_backups(backups),
         commit=commit,
         oldest=oldest,
@@ -211,14 +220,17 @@ def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary
         if status := _status(tenant, endpoint, signals):
             error = _error(tenant, endpoint, signals)
             rows.append(_row(tenant, endpoint, status, error))
-    rows.sort(
-        key=lambda row: (row.customer is not None, row.status.tone != "bad", -row.pending - row.dead, row.endpoint)
-    )
+    rows.sort(key=_row_order)
     # Keep only the most severe row of each customer.
     first: dict[Link, Row] = {}
     for row in rows:
         first.setdefault(row.customer or row.endpoint, row)
     return list(first.values())
+
+
+def _row_order(row: Row) -> tuple[bool, bool, int, Link]:
+    """Sort the tenant's own endpoints first, then critical ones, then by the most undelivered events, then by name."""
+    return row.customer is not None, row.status.tone != "bad", -(row.pending + row.dead), row.endpoint
 
 
 def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> Status | None:
@@ -246,8 +258,8 @@ def _unlisted_kinds(endpoint: EndpointSummary, signals: SignalsShown) -> list[st
     return [Kind.ENDPOINT_FAILING] if is_widespread or has_lasted else []
 
 
-def _count_brief(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> int:
-    """Count the customers that are known to have failed only briefly, or whose problem is another one."""
+def _count_briefly_failing_customers(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> int:
+    """Count the customers that have a failing endpoint in `troubled`, but no endpoint that needs a row."""
     brief, lasting = set(), set()
     for endpoint in troubled:
         if _status(tenant, endpoint, signals):
@@ -285,7 +297,7 @@ def _id(endpoint: EndpointSummary) -> str:
     return ids.write(ids.ENDPOINT, endpoint.id)
 
 
-def _more(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
+def _view_all_link(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
     listed_customers = [row for row in rows[:MAX_ROWS] if row.customer is not None]
     if customers and customers.failing > len(listed_customers):
         return Link("View all failing customers", "/console/customers/failing")
@@ -300,30 +312,34 @@ def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
 
 def _backup_alerts(status: BackupStatus | None) -> Iterator[Alert]:
     if status is not None and status.needs_attention:
-        yield Alert("backups", "warn", backup_title(status), _PROCESSES, describe_backups(status))
+        yield Alert("backups", "warn", backup_title(status), _VIEW_SETTINGS, describe_backups(status))
 
 
 def _snapshot_alerts(snapshot: OldSnapshot | None) -> Iterator[Alert]:
     if snapshot is not None:
-        yield Alert("old-snapshot", "warn", snapshots.TITLE, _PROCESSES, snapshots.describe_snapshot(snapshot))
+        yield Alert("old-snapshot", "warn", snapshots.TITLE, _VIEW_SETTINGS, snapshots.describe_snapshot(snapshot))
 
 
 def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
-    depth, check = signals.depth, "Check that a dispatcher is running."
+    depth, advice = signals.depth, "Check that a dispatcher is running."
     if not signals.processes.dispatchers and depth.pending + depth.scheduled + depth.in_flight:
-        yield Alert("dispatcher", "bad", "No dispatcher is running", _PROCESSES, "Start one to resume deliveries.")
+        yield Alert("dispatcher", "bad", "No dispatcher is running", _VIEW_SETTINGS, "Start one to resume deliveries.")
     if signals.customers_unmeasured:
-        yield Alert("totals", "warn", "Your customers are not in these totals yet", _PROCESSES, check)
+        yield Alert("totals", "warn", "Your customers are not in these totals yet", _VIEW_SETTINGS, advice)
     elif signals.customers:
         age = (datetime.fromisoformat(signals.at) - datetime.fromisoformat(signals.customers.at)).total_seconds()
         if age >= STALE_SECONDS:
-            yield Alert("totals", "warn", f"The customers' totals are {format_seconds(age)} old", _PROCESSES, check)
+            title = f"The customers' totals are {format_seconds(age)} old"
+            yield Alert("totals", "warn", title, _VIEW_SETTINGS, advice)
 
 
 def _failure_alerts(
     customers: CustomersShown | None, rows: Sequence[Row], *, has_vendor_letters: bool
 ) -> Iterator[Alert]:
-    """Yield the alert that heads the table. A few failing customers are their own problem, so they are a warning."""
+    """Yield the alert above the table of endpoints. `customers` is None unless some have lasting failures.
+
+    Failing customers are critical only if many fail at once. A few must fix their own endpoints, so they are a warning.
+    """
     own_rows = [row for row in rows if row.customer is None]
     advice = "Fix the cause. Waiting events follow by themselves. If any became dead letters, recover them."
     if has_vendor_letters:
@@ -344,11 +360,11 @@ def _failure_alerts(
 
 
 def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
-    """Mention dead letters that are no open problem, such as a customer's or a paused endpoint's."""
+    """Mention dead letters if no alert or row covers any, as with a customer's or a paused endpoint's."""
     dead = signals.depth.dead
     has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
     if dead and not has_problem and not any(row.dead for row in rows):
-        title = f"{_capped(dead, signals)} dead {inflect(dead, 'letter is', 'letters are')} waiting"
+        title = f"{_format_capped(dead, signals)} dead {inflect(dead, 'letter is', 'letters are')} waiting"
         advice = _VENDORS_DO_NOT_RESEND if has_vendor_letters else "Relay does not retry them until you resend them."
         yield Alert("dead", "note", title, Link("Review", DEAD_LETTERS), advice)
 
@@ -400,13 +416,13 @@ def _commit_alerts(signals: SignalsShown, commit: SignalCard) -> Iterator[Alert]
 
 def _backlog(signals: SignalsShown) -> list[Statistic]:
     depth, throughput = signals.depth, signals.throughput
-    sending = f"and {_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
-    waiting = [Statistic("Waiting", _capped(depth.pending, signals), sending)]
+    sending = f"and {_format_capped(depth.in_flight, signals)} being sent" if depth.in_flight else ""
+    waiting = [Statistic("Waiting", _format_capped(depth.pending, signals), sending)]
     if depth.scheduled:
-        waiting.append(Statistic("Scheduled", _capped(depth.scheduled, signals), "not due yet"))
+        waiting.append(Statistic("Scheduled", _format_capped(depth.scheduled, signals), "not due yet"))
     return [
         *waiting,
-        Statistic("Dead letters", _capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
+        Statistic("Dead letters", _format_capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
         Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "per second"),
         Statistic("Delivered", f"{throughput.acked_per_second:.1f}", "per second"),
@@ -421,7 +437,7 @@ def _holds(signals: SignalsShown) -> list[Link]:
         if blocked.total == 1:
             only = blocked.first[0]
             url = tenant_url(f"{ENDPOINTS}/{only.endpoint_id}", only.tenant if signals.customers else None)
-        links.append(Link(_count(blocked.total, f"{_HOLDS.get(limit, 'busy')} endpoint"), url))
+        links.append(Link(_count(blocked.total, f"{_BLOCKED_ADJECTIVES.get(limit, 'busy')} endpoint"), url))
     return links
 
 
@@ -438,7 +454,8 @@ def _count(number: int, noun: str) -> str:
     return f"{format_count(number)} {inflect(number, noun)}"
 
 
-def _capped(number: int, signals: SignalsShown) -> str:
+def _format_capped(number: int, signals: SignalsShown) -> str:
+    """Format a count of deliveries, with a "+" if it reached the limit at which counting stops."""
     cap = signals.depth.counted_up_to
     return f"{format_count(cap)}+" if number >= cap else format_count(number)
 

@@ -38,15 +38,14 @@ class Result:
 
 async def show_search(visit: PageVisit) -> Response:
     text = (visit.query("q") or "").strip()
-    found = await search(visit.own_client, parse_filter(SearchQuery, {"q": text}).q) if text else Matches()
-    labels = await label_tenants(visit.own_client, {*found.tenants, *(resource.tenant for resource in found.resources)})
-    results = [
-        *(
-            Result("Customer", labels[tenant].name, tenant, tenant, tenant_url("/console/endpoints", tenant))
-            for tenant in found.tenants
-        ),
-        *map(_result, found.resources),
-    ]
+    found = Matches()
+    if text:
+        query = parse_filter(SearchQuery, {"q": text})
+        found = await search(visit.own_client, query.q)
+    tenants = {*found.tenants, *(resource.tenant for resource in found.resources)}
+    labels = await label_tenants(visit.own_client, tenants)
+    results = [_customer_result(tenant, labels[tenant].name) for tenant in found.tenants]
+    results += map(_resource_result, found.resources)
     if len(results) == 1:
         return visit.with_cookie(RedirectResponse(results[0].url, 303))
     return visit.page(
@@ -54,7 +53,11 @@ async def show_search(visit: PageVisit) -> Response:
     )
 
 
-def _result(found: Located) -> Result:
+def _customer_result(tenant: str, name: str) -> Result:
+    return Result("Customer", name, id=tenant, tenant=tenant, url=tenant_url("/console/endpoints", tenant))
+
+
+def _resource_result(found: Located) -> Result:
     kind, prefix = ("Event", ids.RECEIPT) if found.kind == "receipt" else ("Endpoint", ids.ENDPOINT)
     shown_id = ids.write(prefix, found.id)
     url = tenant_url(f"/console/{found.kind}s/{shown_id}", found.tenant)

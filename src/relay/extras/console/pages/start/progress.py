@@ -22,9 +22,9 @@ from relay.services.sources.models import SourceShown
 from relay.services.sources.sources import list_sources
 from relay.web.public_url import base_url
 
-_TWO = {"limit": 2}
+_PAGE_OF_TWO = {"limit": 2}
 """A page that is large enough to tell one item from several."""
-_SOME = {"limit": 10}
+_PAGE_OF_TEN = {"limit": 10}
 """A larger page for endpoints, because those that get only notices do not count."""
 
 
@@ -37,37 +37,42 @@ class Progress:
 
 
 async def load_progress(visit: PageVisit) -> Progress | None:
-    """Return None if the tenant has more than a first run creates, or is a customer."""
-    if visit.caller.customer or (visit.caller.is_organization and await _sees_others(visit.organization_client)):
+    """Return the guide's progress, or None if the tenant is a customer or has anything the guide does not create."""
+    if visit.caller.customer:
         return None
-    page = await list_endpoints(visit.client, parse_body(EndpointListQuery, _SOME))
-    endpoints = [endpoint for endpoint in page.data if not wants_only_notices(endpoint.event_types)]
-    sources = (await list_sources(visit.client, parse_body(PageQuery, _TWO), base_url(visit.request.scope))).data
-    if (
-        page.next_cursor
-        or len(endpoints) > 1
-        or len(sources) > 1
-        or any(source.provider not in PROVIDERS for source in sources)
-    ):
+    if visit.caller.is_organization and await _sees_other_tenants(visit.organization_client):  # It has customers.
+        return None
+    endpoint_page = await list_endpoints(visit.client, parse_body(EndpointListQuery, _PAGE_OF_TEN))
+    endpoints = [endpoint for endpoint in endpoint_page.data if not wants_only_notices(endpoint.event_types)]
+    source_page = await list_sources(visit.client, parse_body(PageQuery, _PAGE_OF_TWO), base_url(visit.request.scope))
+    sources = source_page.data
+    if endpoint_page.next_cursor or len(endpoints) > 1 or len(sources) > 1:
+        return None
+    if any(source.provider not in PROVIDERS for source in sources):  # The guide creates only vendor sources.
         return None
     endpoint, source = next(iter(endpoints), None), next(iter(sources), None)
-    if endpoint and source and endpoint.source != source.name:
+    if endpoint and source and endpoint.source != source.name:  # The endpoint is not the source's handler.
         return None
     return Progress(endpoint, source)
 
 
 async def is_first_run(visit: PageVisit) -> bool:
-    """Return whether the tenant was never used. An operator's own tenant may be empty in a busy installation."""
+    """Return whether the tenant was never used."""
     progress = await load_progress(visit)
     if progress is None or (progress.source and progress.source.last_event):
         return False
-    if (await list_receipts(visit.client, parse_body(ReceiptQuery, {"limit": 1, "deliveries": 0}))).data:
+    receipts = await list_receipts(visit.client, parse_body(ReceiptQuery, {"limit": 1, "deliveries": 0}))
+    if receipts.data:
         return False
+    # An unused endpoint is active, and its health is still unknown.
     if progress.endpoint and (progress.endpoint.state, progress.endpoint.health) != ("active", "unknown"):
         return False
-    return not (visit.is_operator and visit.selected_tenant is None and await _sees_others(visit.client))
+    if visit.is_operator and visit.selected_tenant is None:
+        # An operator's own tenant may be empty in a busy installation.
+        return not await _sees_other_tenants(visit.client)
+    return True
 
 
-async def _sees_others(client: Client) -> bool:
+async def _sees_other_tenants(client: Client) -> bool:
     """Return whether the client can list any tenant besides its own."""
-    return len((await list_tenants(client, parse_body(TenantQuery, _TWO))).data) > 1
+    return len((await list_tenants(client, parse_body(TenantQuery, _PAGE_OF_TWO))).data) > 1

@@ -22,9 +22,11 @@ MAX_DEPTH = 8
 MAX_VALUES = 20
 
 _MAX_PARTS = 100
-_MAX_NAME = 80
-_MAX_REFERENCE = 500
-_MAX_DESCRIPTION = 500
+"""The most subschemas that are read for one value."""
+
+_MAX_TEXT_LENGTH = 80
+_MAX_REFERENCE_LENGTH = 500
+_MAX_DESCRIPTION_LENGTH = 500
 _TYPES = ("object", "array", "string", "integer", "number", "boolean", "null")
 
 
@@ -104,21 +106,21 @@ class _Reader:
         parent = f"{path}." if path else ""
         required = _required_names(parts)
         for name, definitions in properties.items():
-            value = self.expand(definitions)
-            items = self._items(value)
+            field_parts = self.expand(definitions)
+            item_parts = self._items(field_parts)
             field = Field(
                 parent=parent,
                 name=_shorten(name),
-                type=_type(value, items),
-                format=_shorten(_text(value, "format")),
+                type=_type(field_parts, item_parts),
+                format=_shorten(_first_text(field_parts, "format")),
                 is_required=name in required,
-                description=markdown.to_html(_text(value, "description"), _MAX_DESCRIPTION),
-                values=_values(value) or _values(items),
-                repeats=enclosing.get(_identity(value) or _identity(items)),
+                description=markdown.to_html(_first_text(field_parts, "description"), _MAX_DESCRIPTION_LENGTH),
+                values=_values(field_parts) or _values(item_parts),
+                repeats=enclosing.get(_identity(field_parts) or _identity(item_parts)),
             )
             yield field
             if field.repeats is None:
-                yield from self.fields(value, parent + field.name, enclosing, depth + 1)
+                yield from self.fields(field_parts, parent + field.name, enclosing, depth + 1)
 
     def expand(self, parts: Sequence[_Part]) -> list[_Part]:
         """Return the parts, and the subschemas that they refer to or combine."""
@@ -131,25 +133,28 @@ class _Reader:
             if reference := part.get("$ref", str):
                 queue.append(part._replace(schema=self._resolve(reference)))
             for keyword in ("allOf", "anyOf", "oneOf"):
-                # "This or null" makes a value nullable. It does not make the value's own fields optional.
                 branches = part.get(keyword, list)[:_MAX_PARTS]
-                is_choice = keyword != "allOf" and len(branches) - branches.count({"type": "null"}) > 1
+                # "This or null" makes a value nullable. It does not make the value's own fields optional.
+                non_null_count = len(branches) - branches.count({"type": "null"})
+                is_choice = keyword != "allOf" and non_null_count > 1
                 queue.extend(_Part(branch, part.is_alternative or is_choice) for branch in branches)
-            del queue[_MAX_PARTS + 1 :]
+            del queue[_MAX_PARTS + 1 :]  # One extra part shows that there are too many.
         if len(queue) > _MAX_PARTS:
             self.is_whole = False
         return list(visited.values())
 
     def _items(self, parts: Sequence[_Part]) -> list[_Part]:
+        """Return the parts that describe an array's items, or an empty list if there are none."""
         return self.expand([part._replace(schema=part.schema.get("items")) for part in parts])
 
     def _resolve(self, reference: str) -> object:
         """Follow a JSON Pointer such as `#/$defs/address`. Return None if it leads nowhere in this document."""
-        start, *steps = unquote(reference[:_MAX_REFERENCE]).split("/")
+        start, *steps = unquote(reference[:_MAX_REFERENCE_LENGTH]).split("/")
         target: Any = self._root if start == "#" else None
         try:
             for step in steps:
-                target = target[int(step) if isinstance(target, list) else step.replace("~1", "/").replace("~0", "~")]
+                key = int(step) if isinstance(target, list) else step.replace("~1", "/").replace("~0", "~")
+                target = target[key]
         except (LookupError, TypeError, ValueError):
             target = None
         if target is None:
@@ -158,6 +163,7 @@ class _Reader:
 
 
 def _properties(parts: Sequence[_Part]) -> dict[str, list[_Part]]:
+    """Map each field's name to its definitions in `parts`. Omit those that are `false`, which forbids a field."""
     properties: dict[str, list[_Part]] = {}
     for part in parts:
         for name, schema in islice(part.get("properties", dict).items(), MAX_FIELDS + 1):
@@ -192,7 +198,7 @@ def _type(parts: Sequence[_Part], items: Sequence[_Part] = ()) -> str:
     return " or ".join(names)
 
 
-def _text(parts: Sequence[_Part], keyword: str) -> str:
+def _first_text(parts: Sequence[_Part], keyword: str) -> str:
     return next(filter(None, (part.get(keyword, str) for part in parts)), "")
 
 
@@ -215,4 +221,4 @@ def _literal(value: object) -> str:
 
 
 def _shorten(text: str) -> str:
-    return text if len(text) <= _MAX_NAME else f"{text[:_MAX_NAME]}…"
+    return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[:_MAX_TEXT_LENGTH]}…"

@@ -20,11 +20,12 @@ async def show(visit: Visit) -> Response:
 async def remove(visit: Visit) -> Response:
     """Remove the customer's own script, which it can do even if the editor is turned off."""
     change = parse_body(EndpointChange, {"transformation": None})
-    await change_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change, None)
+    await change_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change, revisions=None)
     return visit.redirect(f"/endpoints/{visit.request.path_params['id']}", "transformation_removed")
 
 
 async def submit(visit: Visit) -> Response:
+    """Handle the editor's form. Show the editor again, or return to the endpoint once a script is saved or removed."""
     result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), visit.form, TEMPLATES)
     if isinstance(result, Editor):
         return _page(visit, result)
