@@ -18,10 +18,10 @@ def run_interruptible(work: Coroutine[None, None, T]) -> T:
 
     async def main() -> T:
         task = asyncio.create_task(work, name="command")
-        can_handle_signals = threading.current_thread() is threading.main_thread()
-        for number in (signal.SIGTERM, signal.SIGHUP) if can_handle_signals else ():
-            if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
-                asyncio.get_running_loop().add_signal_handler(number, task.cancel)
+        if threading.current_thread() is threading.main_thread():  # Only the main thread can handle signals.
+            for number in (signal.SIGTERM, signal.SIGHUP):
+                if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
+                    asyncio.get_running_loop().add_signal_handler(number, task.cancel)
         return await task
 
     try:

@@ -22,7 +22,7 @@ from relay.wording.limits import describe_limit
 
 
 class Description(NamedTuple):
-    """What is wrong, what to do, and a command that shows more."""
+    """A problem's title, its remedy, and a command that shows more."""
 
     title: str
     advice: str
@@ -43,7 +43,7 @@ FORGOTTEN_CHANNELS = (
 )
 
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
-_DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq list --endpoint {argument}"
+_DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq list --endpoint {quoted_name}"
 
 _BY_KIND = {
     Kind.SOURCE_REJECTING: Description('The source "{name}" rejects its requests', "Check the reason.", _SOURCE),
@@ -98,7 +98,7 @@ def describe_problem(problem: OpenProblem) -> Description:
         name = f"{uid_or(problem.customer, problem.customer_uid)} / {name}"
     values = {
         "name": name,
-        "argument": shlex.quote(problem.name or ""),
+        "quoted_name": shlex.quote(problem.name or ""),
         "id": problem.subject_id,
         "producer": problem.producer,
         "producer_filter": producer_filter(problem.producer) if problem.producer else "",
@@ -128,7 +128,7 @@ def describe_error(code: str) -> str:
 
 
 def describe_backlog_limit(backlog: Backlog) -> str:
-    """Name what limits a backlog, if that is known. The text may end with a command."""
+    """Describe the limit that causes a backlog, or return "" if it is unknown. The text may end with a command."""
     if backlog.measured is not None:
         return f"{describe_bottleneck(backlog.measured)} `{backlog.measured.command}`."
     return f"Events wait because {describe_limit(backlog.blocked_by)}." if backlog.blocked_by else ""

@@ -1,8 +1,10 @@
 """Check deliveries through the API, for a shell without database access.
 
-Where the API has the same data as the database, the findings are the same. In this module, `signals` holds each checked
-tenant's response to `GET /v1/signals`: its health measurements. In that response, `closed_lanes` has the blocked
-endpoints by cause, and the verdicts `warn` and `page` mean warning and critical.
+The findings match those of the database checks wherever the API has the same data.
+
+`signals` lists each checked tenant's health measurements, from `GET /v1/signals`. `by_tenant` has the same responses
+by tenant. In a response, `closed_lanes` has the blocked endpoints by cause, `depth` counts the deliveries by status,
+and the verdicts `warn` and `page` mean warning and critical.
 """
 
 from __future__ import annotations
@@ -55,7 +57,10 @@ _KEY_ADVICE = "Set RELAY_API_KEY to a key with the `read` scope."
 
 
 async def diagnose_through_api(opening: AbstractAsyncContextManager[ApiReader], endpoint: str | None) -> Findings:
-    """Check all the tenants that the key can see, or only the endpoint with the given name or ID."""
+    """Check all the tenants that the key can see, or only the endpoint with the given name or ID.
+
+    `opening` is entered here, so that the total time limit and the error handling cover it too.
+    """
 
     async def diagnose() -> Findings:
         async with opening as api:
@@ -65,6 +70,7 @@ async def diagnose_through_api(opening: AbstractAsyncContextManager[ApiReader], 
 
 
 async def _run_check(check: Coroutine[None, None, Findings], within: float) -> Findings:
+    """Run a check for at most `within` seconds. Report a failed request or an unreadable response as a finding."""
     try:
         return await with_timeout(API, check, _TIMEOUT_ADVICE, within=within)
     except ApiFailed as error:
@@ -97,22 +103,24 @@ async def _diagnose_all(api: ApiReader) -> Findings:
     if not tenants.is_complete:
         text = f"The signals of only {MAX_TENANTS} tenants were checked. Set RELAY_TENANT to check another."
         findings.append(warning("tenants", text))
+    # A finding with a `note` is normally printed in short. Without a list of problems to explain it, print it in full.
     return tuple(findings) if lists_problems else without_notes(tuple(findings))
 
 
 def _read_problems(signals: Sequence[SignalsShown], *, is_widespread: bool) -> ProblemList:
+    """Combine the tenants' open problems. `is_widespread` means that many customers are failing at once."""
     problems = [problem for response in signals for problem in response.get("problems", ())]
     is_complete = not any(response.get("problems_incomplete", True) for response in signals)
     return ProblemList(problems, is_complete, datetime.fromisoformat(signals[-1]["at"]), is_widespread)
 
 
-def _customer_findings(signals: Mapping[str, SignalsShown]) -> Iterator[Finding]:
+def _customer_findings(by_tenant: Mapping[str, SignalsShown]) -> Iterator[Finding]:
     activity_by_organization = {}
-    for tenant, response in signals.items():
+    for tenant, response in by_tenant.items():
         if response["customers"]:
             activity_by_organization[tenant] = _activity(response["customers"])
     yield from customers.customer_findings(activity_by_organization)
-    for tenant, response in signals.items():
+    for tenant, response in by_tenant.items():
         if response.get("customers_unmeasured"):
             yield warning(customers.CHECK, f"No dispatcher has counted the customers of {tenant}. Check that one runs.")
 
@@ -166,13 +174,13 @@ def _count(signals: Sequence[SignalsShown], status: Literal["pending", "dead"]) 
     return f"{total}+" if is_capped else str(total)
 
 
-def _signal_findings(signals: Mapping[str, SignalsShown]) -> Findings:
+def _signal_findings(by_tenant: Mapping[str, SignalsShown]) -> Findings:
     findings = []
-    commit = next(iter(signals.values()))["commit_latency"]  # All tenants share it.
+    commit = next(iter(by_tenant.values()))["commit_latency"]  # All tenants share it.
     if commit["p99_seconds"] is not None and _is_abnormal(commit) and not wording.is_commit_inconclusive(commit):
         latency = wording.format_seconds(commit["p99_seconds"])
         findings.append(warning("signals", f"Commits are slow (p99 {latency}). Check the database's disk and load."))
-    for tenant, response in signals.items():
+    for tenant, response in by_tenant.items():
         oldest, inflow = response["oldest_open_receipt"], response["dead_letter_inflow"]
         if _is_abnormal(oldest):
             note = f"An event has waited {wording.format_seconds(oldest['seconds'])}"
@@ -190,22 +198,23 @@ def _is_abnormal(signal: CommitShown | OldestOpenShown | DeadLetterInflowShown |
     return signal["verdict"] in ("warn", "page")
 
 
-async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, SignalsShown], problems: ProblemList) -> Findings:
+async def _diagnose_endpoints(api: ApiReader, by_tenant: Mapping[str, SignalsShown], problems: ProblemList) -> Findings:
+    """Report failing and disabled endpoints, except for customers' disabled ones, and check the subscriptions."""
     listing = await api.endpoints()
     endpoints = list(listing.items)
     if not listing.is_complete:
-        endpoints += await _read_blocked(api, list(signals.values()), {endpoint["id"] for endpoint in endpoints})
-    has_customers = any(map(_is_organization, signals.values()))
-    # A single tenant may be known only by its key or uid, so its endpoints' `tenant` may not be in `signals`.
-    is_single_tenant = len(signals) == 1 and not has_customers
+        endpoints += await _read_blocked(api, list(by_tenant.values()), {endpoint["id"] for endpoint in endpoints})
+    has_customers = any(map(_is_organization, by_tenant.values()))
+    # A single tenant may be known only by its key or uid, so its endpoints' `tenant` may not be in `by_tenant`.
+    is_single_tenant = len(by_tenant) == 1 and not has_customers
 
     unhealthy, disabled = [], []
     for endpoint in endpoints:
-        is_in_checked_tenant = is_single_tenant or endpoint["tenant"] in signals
+        is_in_checked_tenant = is_single_tenant or endpoint["tenant"] in by_tenant
         if failing_endpoint := _as_failing(endpoint, is_outside_list=not is_in_checked_tenant):
             unhealthy.append(failing_endpoint)
-        may_be_customers = has_customers and not is_in_checked_tenant
-        if endpoint["state"] == "disabled" and not may_be_customers:
+        may_belong_to_customer = has_customers and not is_in_checked_tenant
+        if endpoint["state"] == "disabled" and not may_belong_to_customer:
             disabled.append((endpoint["name"], endpoint["tenant"], endpoint["state_reason"]))
 
     to_report = await _with_tenant_names(api, problems.select_failing(unhealthy))
@@ -249,7 +258,7 @@ async def _read_blocked(api: ApiReader, signals: Sequence[SignalsShown], known_i
 def _as_failing(endpoint: EndpointShown, *, is_outside_list: bool = True) -> FailingEndpoint | None:
     """Return the endpoint in the form that the database checks use, or None if it is not failing.
 
-    `is_outside_list` means that its tenant's open problems were not read, as for a customer.
+    `is_outside_list` means that the list of open problems does not cover the endpoint's tenant, such as a customer.
     """
     if endpoint["health"] != "failing" or endpoint["failing_since"] is None:
         return None

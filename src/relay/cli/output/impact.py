@@ -3,8 +3,8 @@
 Relay previews a change by trying it on a sample of them. The result is its `impact`: the events that would be gained,
 lost or rejected. The impact's `coverage` describes the sample, and its `gaps` say what could not be checked.
 
-A dry run prints the whole preview. A real change prints only the harmful effects, as warnings, and what Relay assumed
-about pins (senders naming a schema version). It goes ahead even if its preview fails.
+A dry run prints the whole preview. A real change prints only the harmful effects, as warnings, and Relay's assumptions
+about pins. (A sender pins a schema version by naming it.) A real change goes ahead even if its preview fails.
 """
 
 from __future__ import annotations
@@ -34,7 +34,10 @@ if TYPE_CHECKING:
 TOO_OLD = "This Relay server cannot preview changes. Upgrade it."
 
 _NO_ROUTE = ("No such path", "Allowed methods")
-"""How releases up to 0.5.0 reject a preview. Their `not_found` alone could also mean a wrong tenant or endpoint."""
+"""The starts of the messages with which releases up to 0.5.0 reject a preview.
+
+Their code, `not_found`, is not enough, because it could also mean a wrong tenant or endpoint.
+"""
 
 
 class Preview(NamedTuple):

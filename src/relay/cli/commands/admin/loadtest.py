@@ -131,13 +131,12 @@ def bench_command(
     and CPU time per component. The performance targets assume an idle two-core machine. Compare results only from the
     same machine. Uses its own temporary database and receiver.
     """
-    load = (
-        steady.LoadSpec(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True) if seconds else None
-    )
+    load = None
+    if seconds:
+        load = steady.LoadSpec(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True)
     with measurement_errors():
-        report = bench.run(
-            bench.BenchPlan(BacklogShape(events, endpoints, payload_bytes), workers, load), progress_printer(streams)
-        )
+        plan = bench.BenchPlan(BacklogShape(events, endpoints, payload_bytes), workers, load)
+        report = bench.run(plan, progress_printer(streams))
     streams.mark_done("the measurement finished")
     streams.line(bench_report.as_json(report) if streams.json else bench_report.text(report))
     errors = [f"{report.drain.lost:,} backlog deliveries were lost"] if report.drain.lost else []
@@ -208,7 +207,7 @@ def steady_command(streams: Streams, /, output: Path | None, force: bool, **opti
     load. An event counts as delivered when its endpoint returns 200. Reports backlog and memory use over time, and
     fails if an accepted event is lost. Uses its own temporary database and receiver.
     """
-    load = _load(options)
+    load = _load_spec(options)
     with measurement_errors():
         report, machine = steady.run(load, progress_printer(streams))
     if output is not None:
@@ -220,7 +219,7 @@ def steady_command(streams: Streams, /, output: Path | None, force: bool, **opti
         raise CommandFailed("\n".join(errors))
 
 
-def _load(options: _SteadyOptions) -> steady.LoadSpec:
+def _load_spec(options: _SteadyOptions) -> steady.LoadSpec:
     sizes, auth = options["payload_bytes"], options["auth"]
     try:
         return steady.LoadSpec(
@@ -305,11 +304,11 @@ def sweep_command(
         with _file_errors("Cannot write the Markdown file"):
             sweep_report.check_page(page)
 
-    def save(measured: sweep.SweepResult) -> None:
+    def save(so_far: sweep.SweepResult) -> None:
         if output is not None:
-            is_own_file = len(measured.measured) > 1  # The results are saved again after each configuration.
+            is_saved_already = len(so_far.measured) > 1  # The results are saved again after each configuration.
             with _file_errors("Cannot write the results"):
-                write_atomically(output, sweep.encode(measured), replace=force or is_own_file)
+                write_atomically(output, sweep.encode(so_far), replace=force or is_saved_already)
 
     with measurement_errors():
         measured = sweep.run(plan, progress_printer(streams), save)

@@ -54,7 +54,7 @@ _REPLAYS = {
     "missing": ("missing", "the events that were never queued"),
     "all": ("all", "all events, even delivered ones"),
 }
-"""The API's `mode` for each `--status` that starts a replay, and the set's name in the confirmation prompt."""
+"""Each `--status` that resends a period's events (a replay): the API's `mode`, and the confirmation prompt's words."""
 
 _RETRIES_LEFT = (
     "This covers only dead letters. To send the retrying deliveries now too, run `relay recover --since WHEN`."
@@ -74,6 +74,7 @@ _ALL_ENDPOINTS = (
 )
 
 _FIELDS = {"since": "--since", "until": "--until", "types": "--type", "type": "--type", "consumer": "--endpoint"}
+"""The option to name in an error about each field of the API."""
 
 
 @click.group("events", Group, epilog=example("relay events list --customer cus_42"))
@@ -116,19 +117,20 @@ def list_all(
             "count an endpoint's missing events, use `relay events resend --status missing --dry-run`."
         )
     include_customers(relay)
+    # The API calls the event's status `state`, and a delivery's state `delivery_state`.
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
     batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
     # A terminal shows the first results while a long search continues.
-    first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
-    if not first:
+    first_events = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
+    if not first_events:
         _require_endpoint(relay, filters["consumer"])
         _note_unknown_source(relay, streams, filters["source"])
         if filters["search"] and not (filters["type"] or streams.json):
             streams.note("--search covers IDs, subjects and payloads. To find events by type, use --type.")
-    if streams.json or not first:
-        _show_events(relay, streams, first, filters)
+    if streams.json or not first_events:
+        _show_events(relay, streams, first_events, filters)
         return
-    for number, (is_whole, events) in enumerate(_split_matches(chain([first], batches))):
+    for number, (is_whole, events) in enumerate(_split_matches(chain([first_events], batches))):
         heading = "More matches" if is_whole else "Partial matches"
         if number > 0:
             streams.line(f"\n{heading}")
@@ -164,6 +166,7 @@ def _fetch_events(
     seen: set[str] = set()
 
     def is_wanted(event: ReceiptShown) -> bool:
+        """Apply the filter `delivered` or `pending` to an event from the wider query."""
         if event["receipt_id"] in seen:  # During an upgrade, a newer gateway may have served the first pages.
             return False
         if state == "delivered":
@@ -239,7 +242,7 @@ def _require_endpoint(relay: ApiClient, name: str | None) -> None:
 def _note_unknown_source(relay: ApiClient, streams: Streams, name: str | None) -> None:
     """Point out a likely typo in `--source`.
 
-    Stored events are checked first, because their source may be deleted, a customer's, or an API key.
+    Stored events are checked first, because the list of sources omits deleted sources, customers' sources and API keys.
     """
     if not name:
         return
@@ -311,6 +314,7 @@ def _receipt_of_delivery(relay: ApiClient, delivery_id: str) -> str | None:
 
 
 def _payload_fields(body: bytes) -> dict[str, Any]:
+    """Return the payload for JSON output: as a JSON value if possible, else as text, else in Base64."""
     try:
         text = body.decode()
     except UnicodeDecodeError:
@@ -324,12 +328,12 @@ def _payload_fields(body: bytes) -> dict[str, Any]:
 
 
 def _payload_text(body: bytes, event: ReceiptShown) -> str:
-    value = _payload_fields(body)
-    if "payload" not in value:
+    fields = _payload_fields(body)
+    if "payload" not in fields:
         save = suggest("events", "show", event["receipt_id"], "--payload")
         return f"{len(body):,} bytes that are not text. To save them, run: {save} > FILE"
-    is_text = isinstance(value["payload"], str)
-    text = body.decode() if is_text else exact_json.dumps(value["payload"], indent=2, ensure_ascii=False)
+    is_text = isinstance(fields["payload"], str)
+    text = body.decode() if is_text else exact_json.dumps(fields["payload"], indent=2, ensure_ascii=False)
     return "\n".join(map(printable, text.split("\n")))
 
 
@@ -384,24 +388,25 @@ def resend(
 
     On a terminal, asks for confirmation before resending a set.
     """
-    chosen = {name: value for name, value in given.items() if value}
-    if reference is None and not (consumer or chosen.keys() - {"dry_run", "no_wait"}):
+    chosen = {name: value for name, value in given.items() if value}  # `given` also has the unused options.
+    set_filters = chosen.keys() - {"dry_run", "no_wait"}
+    if reference is None and not (consumer or set_filters):
         raise click.UsageError("Name an event, or choose a set, as in --state dead.")
     if given["state"]:
-        _reject(chosen, ("status",), "--state")
+        _reject_options(chosen, ("status",), "--state")
         if given["state"] != "dead":
             raise click.UsageError(_ONLY_DEAD)
     status = chosen.get("status", "failed")
     yes = yes or not is_interactive()
     if reference is not None:
-        _reject(chosen, tuple(chosen), "an ID")
+        _reject_options(chosen, tuple(chosen), "an ID")  # Every option in `given` is for a set.
         include_customers(relay)
         _resend_one(relay, streams, reference, consumer)
     elif status == "failed":
-        _reject(chosen, ("no_wait",), "--state dead" if given["state"] else "--status failed")
+        _reject_options(chosen, ("no_wait",), "--state dead" if given["state"] else "--status failed")
         _resend_dead_letters(relay, streams, consumer, given, yes=yes)
     else:
-        _reject(chosen, ("reason", "limit"), f"--status {status}")
+        _reject_options(chosen, ("reason", "limit"), f"--status {status}")
         _resend_period(relay, streams, consumer, given, yes=yes)
 
 
@@ -428,20 +433,20 @@ def _resend_period(
     include_customers(relay)
     body = {name: given[name] for name in ("since", "until", "types", "dry_run") if given[name]}
     endpoint = only_endpoint(relay, consumer)
-    mode, events = _REPLAYS[status]
+    mode, set_name = _REPLAYS[status]
     if status == "listed":
         body["as_listed"] = True
     elif status == "unsuccessful" and not streams.json:
         streams.note(_NOT_AS_LISTED)
     types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
     period = f"from {given['since']} to {given['until'] or 'now'}"
-    question = f"For {endpoint['name']} in {customer_reference(endpoint['tenant'])}, send {events},{types} {period}?"
+    question = f"For {endpoint['name']} in {customer_reference(endpoint['tenant'])}, send {set_name},{types} {period}?"
     confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
     path = f"{ENDPOINTS}/{endpoint['id']}"
     replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
 
 
-def _reject(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
+def _reject_options(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
     """Raise a usage error if one of the options in `names` was given. `context` names what it conflicts with."""
     for option in click.get_current_context().command.params:
         if option.name in names and option.name in chosen:
