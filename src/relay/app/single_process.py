@@ -39,9 +39,9 @@ async def run_in_process(
     sys.setswitchinterval(SWITCH_SECONDS)
     async with AsyncExitStack() as stack:
 
-        async def start(role: Role, body: WorkerMain) -> InProcessWorker:
+        async def start(role: Role, main: WorkerMain) -> InProcessWorker:
             log(f"Starting the {role}")
-            worker = InProcessWorker(role, body, settings, listener=listeners[role], warn=warn, force_stop=force_stop)
+            worker = InProcessWorker(role, main, settings, listener=listeners[role], warn=warn, force_stop=force_stop)
             await stack.enter_async_context(worker)
             stack.callback(log, f"Stopping the {role}")
             return worker

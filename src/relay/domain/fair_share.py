@@ -24,6 +24,7 @@ SMALL_SHARE = 1 / 8
 
 def fits(size: int, *, held: int, total: int, limit: int) -> bool:
     """Return whether a tenant that holds `held` of the `total` in a buffer may add `size`."""
+    # Beyond the limit, only a tenant with a small share may add more, until the reserve is full too.
     return total + size <= limit or (held + size <= limit * SMALL_SHARE and total + size <= limit * (1 + RESERVE))
 
 

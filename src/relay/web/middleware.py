@@ -90,21 +90,23 @@ class ErrorMiddleware:
 class _ClosingSender:
     """A `send` wrapper that closes the connection after the response if the request body is unread."""
 
-    __slots__ = ("_request_body", "_send", "_unread", "started")
+    __slots__ = ("_is_body_unread", "_request_body", "_send", "started")
 
     def __init__(self, request_body: RequestBody, send: Send) -> None:
         self._request_body = request_body
         self._send = send
-        self._unread = False
+        self._is_body_unread = False
         self.started = False
 
     async def send(self, message: Message) -> None:
         if message["type"] == "http.response.start":
             self.started = True
-            self._unread = not self._request_body.ended
-            if self._unread:
+            self._is_body_unread = not self._request_body.ended
+            if self._is_body_unread:
                 message = {**message, "headers": [*message.get("headers", ()), (b"connection", b"close")]}
-        elif self._unread and not message.get("more_body", False):
+        elif self._is_body_unread and not message.get("more_body", False):
+            # Keep the response open while the body is discarded. Closing with unread data could reset the connection
+            # before the client has read the response.
             await self._send({**message, "more_body": True})
             await self._request_body.discard()
             message = {"type": "http.response.body", "body": b""}

@@ -91,7 +91,7 @@ class OutboundRequest:
     # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
     silence_seconds: float = 0.0
     options: RequestOptions | None = None
-    # Whether the operator's allowances for private networks are off, because a customer chose the URL.
+    # Whether only public addresses are allowed, whatever the operator permits, because a customer chose the URL.
     public_only: bool = False
     # Whether RELAY_EGRESS_ALLOW_HOSTS applies. The dispatcher sets this as it sends, so no transport has to copy it.
     uses_allowed_hosts: bool = False

@@ -34,7 +34,7 @@ def _remove_dot_segments(path: str) -> str:
     kept: list[str] = []
     for segment in path.split("/")[1:]:
         if unquote(segment) == "..":
-            del kept[-1:]
+            del kept[-1:]  # Unlike `pop`, this does nothing at the root.
         elif unquote(segment) != ".":
             kept.append(segment)
     return "/" + "/".join(kept)

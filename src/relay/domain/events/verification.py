@@ -183,6 +183,7 @@ class VerificationReport:
     partitions: tuple[PartitionSummary, ...]
     # The violations, by kind.
     faults: tuple[ViolationSummary, ...]
+    # The number of deliveries that the violations leave unaccounted for.
     unaccounted: int
     restores: tuple[Restore, ...] = ()
 

@@ -1,7 +1,8 @@
 """Find a vendor source's problems: rejected requests, events without a handler, and silence.
 
-A "scanner" is a bot that probes URLs, whose rejected requests are no problem. "Kept mismatches" are requests that
-probably met a wrong secret, and that Relay stores for a retry. `changes` explains the fields of a `Problem`.
+A "scanner" is a bot that probes URLs. Rejecting its requests is not a problem. "Kept mismatches" are rejected requests
+that Relay stores for a retry, because the source's secret was probably wrong. Evidence older than `MEMORY_TIME` starts
+no problem. The module `changes` explains the fields of a `Problem`.
 """
 
 from __future__ import annotations
@@ -19,15 +20,20 @@ from relay.domain.vendors.providers import PROVIDERS
 MIN_REJECTED = 3
 """Fewer rejections in a row may be stray requests."""
 UNSIGNED_TIME = timedelta(days=1)
-"""Requests that a scanner could have sent count only after this long, and only if the source misses events."""
+"""Rejections that a scanner could have caused count only if they span this long and the source misses events."""
 
 
 def quiet_since(source: WatchedSource) -> datetime:
+    """Return when the source last accepted a request, or its creation time if it never has."""
     return source.accepted_at or source.created_at
 
 
 def sends_unsigned(source: WatchedSource) -> bool:
-    """Return whether the vendor sends events without a signature. A scanner does not send the vendor's ID header."""
+    """Return whether the vendor itself sends events without a signature.
+
+    `unsigned_events` counts the unsigned requests that had an event ID. They show this only if the vendor puts its ID
+    in a header, which a scanner does not send.
+    """
     provider = PROVIDERS.get(source.provider or "")
     if provider is None or source.unsigned_events < MIN_REJECTED:
         return False
@@ -41,35 +47,48 @@ def rejected_in_a_row(source: WatchedSource, now: datetime) -> RequestCount | No
     misses_events = source.is_overdue or sends_unsigned(source)
     if misses_events and source.rejected and source.rejected.until >= source.rejected.since + UNSIGNED_TIME:
         candidates.append(source.rejected)
-    for run in candidates:
-        is_current = run is not None and run.since > quiet_since(source) and run.until > now - MEMORY_TIME
-        if run and is_current and run.count >= MIN_REJECTED and source.rejection is not None:
-            return run
+    # `source.rejection` explains the last rejection. It is None if the cause is known to be fixed.
+    for streak in candidates:
+        is_current = streak is not None and streak.since > quiet_since(source) and streak.until > now - MEMORY_TIME
+        if streak and is_current and streak.count >= MIN_REJECTED and source.rejection is not None:
+            return streak
     return None
 
 
 def find_rejections(source: WatchedSource, delay: timedelta, now: datetime) -> Problem | None:
-    """Report rejections in a row until a request is accepted, and kept mismatches until they are recovered."""
-    run, kept = rejected_in_a_row(source, now), source.mismatches
+    """Return the source's problem with rejected requests, if it has one.
+
+    Rejections in a row are a problem until a request is accepted. Kept mismatches are one until they are recovered.
+    """
+    streak, kept = rejected_in_a_row(source, now), source.mismatches
     if kept is not None:
-        since = min(run.since, kept.first_at) if run else kept.first_at
+        since = min(streak.since, kept.first_at) if streak else kept.first_at
         problem = Problem(Kind.SOURCE_REJECTING, since, delay, grew_at=kept.last_at)
         # The rejections began before the oldest kept request, and so long ago that the first ones have expired.
         has_losses = since < min(kept.first_at, now - MEMORY_TIME)
         return replace(problem, kept=kept.count, expires_at=kept.expires_at, has_losses=has_losses)
-    if run is not None:
-        return Problem(Kind.SOURCE_REJECTING, run.since, delay, grew_at=run.until, expires_at=run.until + MEMORY_TIME)
+    if streak is not None:
+        expires_at = streak.until + MEMORY_TIME
+        return Problem(Kind.SOURCE_REJECTING, streak.since, delay, grew_at=streak.until, expires_at=expires_at)
     return None
 
 
 def has_stopped_rejecting(source: WatchedSource, report: Report | None) -> bool:
-    """Return whether a request was accepted, or the rejections were discarded. Their age alone proves nothing."""
+    """Return whether the rejections that an earlier notice (`report`) described have ended.
+
+    They end when a request is accepted or they are discarded, and not merely because they are old. If the current
+    rejections began after the notice was sent, the reported ones have ended.
+    """
     if report is None or report.since is None or source.rejected is None:
         return True
     return quiet_since(source) > report.since or source.rejected.since > report.sent_at
 
 
 def find_lost_handler(source: WatchedSource, delay: timedelta, event_lifetime: timedelta | None) -> Problem | None:
+    """Return a problem if some of the source's event types have lost their handler.
+
+    It expires when the first missed event does, after `event_lifetime`.
+    """
     lost = lost_types(source.routing).values()
     if not lost:
         return None

@@ -1,7 +1,8 @@
 """The providers that a source can have. To support another vendor, add one declaration to `catalog`.
 
 `Provider` explains the fields. `checked` says what the signature scheme was checked against, and `retries` describes
-the vendor's own retries. `types` and `ids` say where a request carries the event's type and ID.
+the vendor's own retries. `types` and `ids` say where a request carries the event's type and ID: the first entry
+that is present is used. An entry of `types` can have several parts, separated by spaces.
 """
 
 # ruff: noqa: S106 - these strings describe secrets

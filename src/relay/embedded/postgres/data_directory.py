@@ -76,7 +76,8 @@ def initialize(directory: Path, runner: ProgramRunner, timeout: float) -> None:
         "--builtin-locale=C.UTF-8",
         "--locale=C",
         "--data-checksums",
-        # Until a checkpoint recycles WAL segments, all commits wait while each new one is filled with zeros.
+        # Small segments shorten a stall: until a checkpoint recycles WAL segments, all commits wait while each new
+        # one is filled with zeros.
         "--wal-segsize=2",
         "--no-instructions",
         timeout=timeout,
@@ -93,16 +94,16 @@ def create_roles(directory: Path, runner: ProgramRunner, credentials: DatabasePa
         f"CREATE ROLE {OWNER} LOGIN NOSUPERUSER",
         f"GRANT pg_monitor TO {OWNER}",
         f"CREATE DATABASE {OWNER} OWNER {OWNER}",
-        *_passwords(credentials),
+        *_password_statements(credentials),
     )
 
 
 def set_passwords(cluster: Path, runner: ProgramRunner, credentials: DatabasePasswords, timeout: float) -> None:
     """Set new passwords while the server is stopped. May raise `StartFailed`."""
-    _in_single_user_mode(cluster, runner, timeout, *_passwords(credentials))
+    _in_single_user_mode(cluster, runner, timeout, *_password_statements(credentials))
 
 
-def _passwords(credentials: DatabasePasswords) -> tuple[str, ...]:
+def _password_statements(credentials: DatabasePasswords) -> tuple[str, ...]:
     return (
         f"ALTER ROLE {OWNER} PASSWORD '{credentials.owner.expose()}'",
         f"ALTER ROLE {SUPERUSER} PASSWORD '{credentials.superuser.expose()}'",

@@ -50,7 +50,8 @@ _NO_CALL = Call(b"{}", b"{}", 0, "", 0)
 _CANCELED = b'{"cancel":true}'
 _MAX_PROPERTIES_LENGTH = 256 * 1024
 
-# A stack frame's `<input>:LINE:COLUMN`. One above `JSON.parse` is a position in the parsed text, so it does not match.
+# Captures the line of a stack frame that ends in `<input>:LINE:COLUMN`. It skips the frame directly above
+# `JSON.parse`, whose position is in the parsed text and not in the script.
 _FRAME = re.compile(r"<input>:(\d{1,6}):\d+\)?$(?!\n    at parse \(native\))", re.MULTILINE)
 
 _NOT_JSON = ScriptFailure(FailureKind.INVALID_PAYLOAD, "The payload is not valid JSON, or is nested too deeply.")
@@ -74,6 +75,7 @@ _BIGINT_REMEDY = ". Large integers are BigInts. Compare them with < and >, and w
 _NEEDS_DOUBLE = re.compile(r"TypeError: (not a function|.*bigint)", re.IGNORECASE)
 _CAUGHT_BIGINT = f"The script caught an error from calculating with a large integer{_BIGINT_REMEDY}"
 _INVALID_FORMAT = re.compile(r"(Range|Type)Error: Invalid [\w ]+ for formatting: ")
+# `run_script` handles this failure by adding the feature "python". A user sees it only if it then happens again.
 _NEEDS_PYTHON = ScriptFailure(FailureKind.EXCEPTION, "The script changed a global that starts with two underscores.")
 _ENGINE_LIMITS = {
     "InternalError: interrupted": OUT_OF_TIME,
@@ -92,13 +94,13 @@ def run_script(request: Request) -> Response:
     if b"\0" in call.payload:
         return Response(failure=_NOT_JSON)
     deadline = time.process_time() + request.seconds
-    added: frozenset[str] = frozenset()
+    extra_features: frozenset[str] = frozenset()
     while True:
-        response = _run_exactly(request, added, deadline)
+        response = _run_exactly(request, extra_features, deadline)
         feature = _missing_feature(response.failure) if response.failure else None
-        if not feature or feature in added:
+        if not feature or feature in extra_features:
             return response
-        added |= {feature}
+        extra_features |= {feature}
 
 
 def _missing_feature(failure: ScriptFailure) -> str | None:
@@ -108,51 +110,54 @@ def _missing_feature(failure: ScriptFailure) -> str | None:
     return "lenient" if _INVALID_FORMAT.match(failure.message) else None
 
 
-def _run_exactly(request: Request, added: frozenset[str], deadline: float) -> Response:
+def _run_exactly(request: Request, extra_features: frozenset[str], deadline: float) -> Response:
     """Run a script with BigInts. If it uses one as a double, try the MIXED and then the BOXED representation.
 
-    A later run's output is normally used only if a run with plain doubles gives the same, apart from rounding. `added`
-    has the features that earlier runs lacked.
+    A later run's output is normally used only if a run with plain doubles gives the same, apart from rounding.
+    `extra_features` are the features that earlier runs lacked.
     """
 
     def remaining() -> Request:
+        """Return the request with only the CPU time that is left."""
         return msgspec.structs.replace(request, seconds=max(deadline - time.process_time(), 0.001))
 
-    exact = _run(remaining(), added, Integers.EXACT)
+    exact = _run(remaining(), extra_features, Integers.EXACT)
     if not (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message)):
         return exact
-    mixed = _run(remaining(), added, Integers.MIXED)
-    # A script that knows BigInts may differ from Node.js on purpose, and may catch their errors.
+    mixed = _run(remaining(), extra_features, Integers.MIXED)
+    # A script that was written for BigInts may differ from Node.js on purpose, and may catch BigInt errors.
     is_deliberate = knows_bigints(request.code) and not mixed.failure
-    if _is_final(mixed) or (is_deliberate and _CAUGHT_BIGINT not in mixed.warnings):
+    if _has_unrelated_failure(mixed) or (is_deliberate and _CAUGHT_BIGINT not in mixed.warnings):
         return mixed
     # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
-    if _agrees_with_doubles(remaining(), added, mixed):
+    if _agrees_with_doubles(remaining(), extra_features, mixed):
         return mixed
     if not needs_bigints(request.code):
-        boxed = _run(remaining(), added, Integers.BOXED)
-        if (_is_final(boxed) and not is_deliberate) or _agrees_with_doubles(remaining(), added, boxed):
+        boxed = _run(remaining(), extra_features, Integers.BOXED)
+        if _has_unrelated_failure(boxed) and not is_deliberate:
             return boxed
-    # A retry must give the same result, so an interrupted comparison decides nothing.
+        if _agrees_with_doubles(remaining(), extra_features, boxed):
+            return boxed
+    # If time ran out, a comparison above may have been interrupted. Choosing by it could differ on a retry.
     if time.process_time() >= deadline:
         return Response(failure=OUT_OF_TIME)
     return mixed if is_deliberate else exact
 
 
-def _is_final(response: Response) -> bool:
+def _has_unrelated_failure(response: Response) -> bool:
     """Return whether a run failed for a reason other than large integers."""
     failure = response.failure
     return failure is not None and failure is not _ROUNDED and not _NEEDS_DOUBLE.match(failure.message)
 
 
-def _agrees_with_doubles(request: Request, added: frozenset[str], response: Response) -> bool:
+def _agrees_with_doubles(request: Request, extra_features: frozenset[str], response: Response) -> bool:
     """Return whether a run without any BigInts, as in Node.js, gives `response` apart from rounding."""
     if response.failure:
         return False
-    call, used = request.call or _NO_CALL, used_features(request.code) | added
-    context = _new_context(used, request.seconds)
+    call, features = request.call or _NO_CALL, used_features(request.code) | extra_features
+    context = _new_context(features, request.seconds)
     try:
-        call_handler = _set_up(context, call, prepare(context, used, call), None)
+        call_handler = _set_up(context, call, prepare(context, features, call), number_prelude=None)
         _define_handler(context, request.code)
         plain = _read_output(call_handler(), call.max_body_bytes)
     except (_quickjs.JSException, TypeError, ValueError):
@@ -162,24 +167,25 @@ def _agrees_with_doubles(request: Request, added: frozenset[str], response: Resp
     return all(differ_only_by_rounding(*pair) for pair in pairs)
 
 
-def _run(request: Request, added: frozenset[str], integers: Integers) -> Response:
+def _run(request: Request, extra_features: frozenset[str], integers: Integers) -> Response:
     """Run a script once, with one representation of large integers."""
     call = request.call or _NO_CALL
-    data = call.properties + b" " + call.payload
-    code, literals = with_exact_literals(request.code, data, integers)
-    used = used_features(code) | added
-    given = data + b" " + code
-    # This is None if the script cannot meet a long number.
-    exact = exact_prelude(given, used, literals, integers)
-    expects_doubles = exact is not None and (integers is Integers.BOXED or not knows_bigints(request.code))
+    input_text = call.properties + b" " + call.payload
+    code, literals = with_exact_literals(request.code, input_text, integers)
+    features = used_features(code) | extra_features
+    input_and_code = input_text + b" " + code
+    # This prelude keeps the digits of long numbers. It is None if the script cannot meet one.
+    number_prelude = exact_prelude(input_and_code, features, literals, integers)
+    has_long_numbers = number_prelude is not None
+    expects_doubles = has_long_numbers and (integers is Integers.BOXED or not knows_bigints(request.code))
     if expects_doubles:
         code = _adapt(code, integers)
     # Exact arithmetic can produce the same digits as rounding, so check the output only if doubles may be involved.
-    may_round = exact is not None and (expects_doubles or integers is Integers.MIXED or "conversion" in used)
+    may_round = has_long_numbers and (expects_doubles or integers is Integers.MIXED or "conversion" in features)
     is_rounded = has_new_long_integer if integers is Integers.BOXED else has_rounded_integer
-    context = _new_context(used, request.seconds)
+    context = _new_context(features, request.seconds)
     try:
-        call_handler = _set_up(context, call, prepare(context, used, call), exact)
+        call_handler = _set_up(context, call, prepare(context, features, call), number_prelude)
     except (_quickjs.JSException, UnicodeDecodeError) as error:
         return Response(failure=_ENGINE_LIMITS.get(str(error).partition("\n")[0], _NOT_JSON))
     deadline = time.process_time() + request.seconds
@@ -188,12 +194,15 @@ def _run(request: Request, added: frozenset[str], integers: Integers) -> Respons
         if request.call is None:
             context.eval(SOURCES["check"])
             return Response()
-        may_catch = integers is Integers.MIXED and not expects_doubles
-        output = _call_strictly(context, call_handler) if "catch" in used and not may_catch else call_handler()
+        may_catch_bigint_errors = integers is Integers.MIXED and not expects_doubles
+        if "catch" in features and not may_catch_bigint_errors:
+            output = _call_strictly(context, call_handler)
+        else:
+            output = call_handler()
         response = _read_output(output, call.max_body_bytes)
-        if failure := _hidden_failure(context, used, deadline):
+        if failure := _hidden_failure(context, features, deadline):
             response = Response(failure=failure)
-        elif may_round and is_rounded(given, response.properties + b" " + (response.body or b"")):
+        elif may_round and is_rounded(input_and_code, response.properties + b" " + (response.body or b"")):
             response = Response(failure=_ROUNDED)
         elif response.body and _is_unchanged(call, response.body):
             response.body = None
@@ -202,7 +211,7 @@ def _run(request: Request, added: frozenset[str], integers: Integers) -> Respons
     except (_quickjs.JSException, TypeError, ValueError) as error:
         is_late = time.process_time() >= deadline
         response = Response(failure=OUT_OF_TIME if is_late else _describe(str(error), request.code))
-    return _with_reports(context, response, has_logs="console" in used, has_warnings=call.is_preview)
+    return _with_reports(context, response, has_logs="console" in features, has_warnings=call.is_preview)
 
 
 def _call_strictly(context: _quickjs.Context, call_handler: _quickjs.Object) -> object:
@@ -247,18 +256,18 @@ def _is_set(context: _quickjs.Context, flag: str) -> bool:
         return False
 
 
-def _new_context(used: frozenset[str], seconds: float) -> _quickjs.Context:
+def _new_context(features: frozenset[str], seconds: float) -> _quickjs.Context:
     context = _quickjs.Context()
     context.set_memory_limit(MAX_MEMORY_BYTES)
     # The engine cannot call Python while it has a time limit. The kernel's timer still stops such a script.
-    if not needs_python(used):
+    if not needs_python(features):
         context.set_time_limit(seconds)
     return context
 
 
-def _set_up(context: _quickjs.Context, call: Call, prelude: str, exact: str | None) -> _quickjs.Object:
+def _set_up(context: _quickjs.Context, call: Call, prelude: str, number_prelude: str | None) -> _quickjs.Object:
     """Run the preludes, parse the input, and return a function that calls the handler."""
-    exact_json = context.eval(exact) if exact else None
+    exact_json = context.eval(number_prelude) if number_prelude else None
     return context.eval(prelude + SOURCES["setup"])(call.properties.decode(), call.payload.decode(), exact_json)
 
 
@@ -267,29 +276,30 @@ def _define_handler(context: _quickjs.Context, code: bytes) -> None:
         context.eval(f"\n{code.decode()}")
 
 
-def _hidden_failure(context: _quickjs.Context, used: frozenset[str], deadline: float) -> ScriptFailure | None:
+def _hidden_failure(context: _quickjs.Context, features: frozenset[str], deadline: float) -> ScriptFailure | None:
     """Return a limit that the script exceeded although its handler returned."""
     # A promise swallows the engine's interrupt, and the handler then returns with its work half done.
     if time.process_time() >= deadline:
         return OUT_OF_TIME
-    return OUT_OF_MEMORY if "catch" in used and context.get("__outOfMemory") else None
+    return OUT_OF_MEMORY if "catch" in features and context.get("__outOfMemory") else None
 
 
 def _is_unchanged(call: Call, body: bytes) -> bool:
     """Return whether a handler that changes nothing would also produce `body`."""
     if body == call.payload:
         return True
-    # The original of a repeated key would include values that the script never saw.
+    # If a key repeats, the original payload has values that the script never saw, so it must not be sent instead.
     if _clearly_differs(call.payload, body) or _may_repeat_keys(call.payload):
         return False
-    # The script may have changed how its own context serializes values.
-    exact = exact_prelude(call.payload)
-    call_identity = _set_up(_quickjs.Context(), call, "var handler = (webhook) => webhook;", exact)
+    # Use a fresh context, because the script may have changed how its own context serializes values.
+    number_prelude = exact_prelude(call.payload)
+    call_identity = _set_up(_quickjs.Context(), call, "var handler = (webhook) => webhook;", number_prelude)
     return body == _read_output(call_identity(), call.max_body_bytes).body
 
 
 def _clearly_differs(payload: bytes, body: bytes) -> bool:
     """Detect most changes without a second context. Serializing keeps the number of commas, unless one was escaped."""
+    # An escaped comma is `\u002c` or `\u002C`.
     if payload.count(b",") != body.count(b",") and rb"\u002" not in payload:
         return True
     try:
@@ -319,7 +329,8 @@ def _read_output(output: object, max_body_bytes: int) -> Response:
 
 
 def _read_lines(context: _quickjs.Context, name: str) -> tuple[str, ...]:
-    context.set_memory_limit(2 * MAX_MEMORY_BYTES)
+    """Return the strings in the global array `name`, cut to the limits for logs."""
+    context.set_memory_limit(2 * MAX_MEMORY_BYTES)  # The script may have left no memory to serialize the array.
     try:
         array = context.get(name)
         lines = msgspec.json.decode(array.json(), type=list[str]) if isinstance(array, _quickjs.Object) else []

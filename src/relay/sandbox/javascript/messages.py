@@ -8,7 +8,10 @@ from relay.domain.transformations.script import MAX_CPU_SECONDS, ScriptFailure
 
 
 class Call(msgspec.Struct, array_like=True):
-    """A handler's input. `properties` is the webhook object without its payload, as JSON."""
+    """The input of a script's `handler` function.
+
+    `properties` is the webhook object without its payload, as JSON. `seed` determines the results of `Math.random`.
+    """
 
     properties: bytes
     payload: bytes
@@ -19,7 +22,10 @@ class Call(msgspec.Struct, array_like=True):
 
 
 class Request(msgspec.Struct, array_like=True):
-    """A request to run a script within `seconds` of CPU time. Without a `call`, the script is only checked."""
+    """A request to run a script within `seconds` of CPU time. Without a `call`, the script is only checked.
+
+    If `needs_confinement` is set, as for a customer's script, a worker that is not confined refuses to run it.
+    """
 
     code: bytes
     call: Call | None

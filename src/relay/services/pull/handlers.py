@@ -45,8 +45,8 @@ class Handlers:
     async def load(cls, ctx: Context, source: str, *, is_selected: bool) -> Handlers:
         """Load a source's handlers. If some sign as the vendor, only those count.
 
-        `is_selected` means that the listener asked for this source. If it has no handler yet, the listener gets events
-        as a first handler would: signed as the vendor.
+        `is_selected` means that the listener asked for this source. If such a source has no handler yet, the listener
+        gets its events signed as the vendor's, as a first handler would.
         """
         endpoints = [
             endpoint
@@ -54,30 +54,36 @@ class Handlers:
             if DRIVERS[endpoint.config.transport].is_webhook
         ]
         signing = [endpoint for endpoint in endpoints if endpoint.config.sign_as_vendor]
-        signs = signing or (is_selected and not endpoints)
-        return cls(signing or endpoints, await find_vendor(ctx, source) if signs else None)
+        vendor = None
+        if signing or (is_selected and not endpoints):
+            vendor = await find_vendor(ctx, source)
+        return cls(signing or endpoints, vendor)
 
     @property
     def can_sign(self) -> bool:
         """Whether Relay can sign as the vendor for this caller, who must be allowed to use the source's secret."""
         vendor = self.vendor
-        return vendor is not None and vendor.is_controlled and not (vendor.lacks_secret or vendor.has_inherited_scheme)
+        if vendor is None or not vendor.is_controlled:
+            return False
+        # `has_inherited_scheme`: a customer chose how to sign, but the secret is its organization's.
+        return not (vendor.lacks_secret or vendor.has_inherited_scheme)
 
     @property
     def signs_with_secret(self) -> bool:
+        """Whether Relay can sign as the vendor, and uses a shared secret to do so."""
         vendor = self.vendor
-        return (
-            vendor is not None and self.can_sign and vendor.options.provider.needs_secret and not vendor.has_public_key
-        )
+        if vendor is None or not self.can_sign:
+            return False
+        return vendor.options.provider.needs_secret and not vendor.has_public_key
 
     def endpoint_for(self, event: FeedEvent) -> Endpoint | None:
         """Return the newest handler that subscribes to the event, or else the newest handler."""
         return next(iter(self._subscribed(event) or self.endpoints), None)
 
     async def skip(self, event: FeedEvent) -> bool:
-        """Return whether there are handlers, but their types and filters all reject the event.
+        """Return whether the listener should skip the event, because there are handlers and none of them accepts it.
 
-        A vendor's handlers also skip the events of an application with the same name.
+        If `vendor` is set, also skip an event from an application that has or had the source's name.
         """
         if self.vendor is not None and not self.vendor.has_sent(event):
             return True
@@ -100,6 +106,7 @@ class Handlers:
         return bool(self.endpoints)
 
     def show_vendor(self, event: FeedEvent) -> ListenedVendor | None:
+        """Describe the vendor for a listener, or return None if the event is not to be signed as a vendor's."""
         if self.vendor is None or not self.vendor.has_sent(event):
             return None
         return ListenedVendor(

@@ -40,7 +40,7 @@ class PortalSessions:
         author: AuditActor,
         feature_flags: Sequence[str] = (),
     ) -> datetime:
-        """Store a session for `author.user_name`, and return when it expires.
+        """Store a session for `author.user_name` that lasts `seconds`, and return its expiry time.
 
         Raise `NoSuchTenant` if the customer was deleted.
         """

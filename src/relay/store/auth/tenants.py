@@ -3,7 +3,8 @@
 Gateways keep standard tenants and organizations in memory with the credentials, so a change to one increments the
 credentials version. They look customers up on demand, so a change to a customer does not.
 
-An apply (`relay apply`) changes a tenant's configuration in one long transaction, and excludes other changes to it.
+An apply (`relay apply`) changes a tenant's configuration in one long transaction. `exclude_applies` keeps a change here
+from running at the same time.
 """
 
 from __future__ import annotations
@@ -48,7 +49,7 @@ class TenantRow:
 
 @dataclass(frozen=True, slots=True)
 class EndpointGroup:
-    """A count of endpoints with the same options. `is_own` tells an organization's from its customers'."""
+    """A count of endpoints with the same options. `is_own` is true for the organization's, and false for customers'."""
 
     is_own: bool
     transport: str
@@ -68,8 +69,9 @@ async def hold_tenant(connection: Connection, tenant: str) -> None:
 class TenantStore:
     """Storage for tenants.
 
-    Methods that write take `credentials_version`, as those of `CredentialStore` do, but ignore it for customers. They
-    raise `NameTaken` with the field's name if the id or uid is in use.
+    Methods that write take the `credentials_version` that the caller last saw, as those of `CredentialStore` do. They
+    raise `CredentialsChanged` if it is outdated, unless the tenant is a customer. They raise `NameTaken` with the
+    field's name if the id or uid is in use.
     """
 
     def __init__(self, database: Database, author: AuditActor | None = None) -> None:
@@ -83,10 +85,11 @@ class TenantStore:
     async def create(self, tenant: str, config: TenantConfig, *, credentials_version: int | None = None) -> TenantRow:
         """Create a tenant. Raise `NoSuchTenant` if a customer's parent is not an organization."""
         author = self._author
+        is_customer = config.parent is not None
         # A customer without strict schemas takes one statement, which needs no round trips for BEGIN and COMMIT.
-        needs_transaction = config.parent is None or config.strict_schemas
+        needs_transaction = not is_customer or config.strict_schemas
         async with self._database.transaction() if needs_transaction else self._database.connection() as connection:
-            if config.parent is None:
+            if not is_customer:
                 await bump_credentials(connection, credentials_version)
             with _index_errors():
                 created_at = await on(connection).fetch_value(
@@ -94,9 +97,9 @@ class TenantStore:
                     tenant=tenant,
                     config=_json(config),
                     partition=tenant_partition(tenant),
-                    audit_id=author and author.entry_id,
-                    actor=author and author.actor,
-                    actor_tenant=author and author.tenant,
+                    audit_id=author.entry_id if author else None,
+                    actor=author.actor if author else None,
+                    actor_tenant=author.tenant if author else None,
                     action=AuditAction.TENANT_CREATE,
                     details=_json(audit.with_user_name(_audit_details(config), author)),
                 )
@@ -150,8 +153,8 @@ class TenantStore:
         return None if row is None else _tenant(row)
 
     async def endpoint_defaults(self, organization: str, tenant: str) -> tuple[dict[str, Any], dict[str, Any]] | None:
-        """Return an organization's stored defaults and its customer's own, or None if it is not an organization."""
-        with untracked():
+        """Return the endpoint defaults of `organization` and of `tenant`, or None if there is no such organization."""
+        with untracked():  # This read only prepares a write, so it need not record PostgreSQL's timeline.
             row = await self._database.fetch_one("get_endpoint_defaults", organization, tenant)
         if row is None:
             return None
@@ -161,12 +164,16 @@ class TenantStore:
     async def group_endpoints(
         self, organization: str, options: list[str], limit: int
     ) -> tuple[list[EndpointGroup], bool]:
-        """Group about `limit` endpoints at most by these options. Also return whether that covers all of them."""
+        """Count the endpoints of an organization and its customers, grouped by their values for `options`.
+
+        Read about `limit` endpoints at most. Also return whether the groups cover all endpoints.
+        """
+        # One extra row shows that there are more than `limit`.
         rows = await self._database.fetch("group_endpoints_by_options", organization, options, limit + 1, _MAX_GROUPS)
         groups = [
             EndpointGroup(is_own, transport, msgspec.json.decode(values), count)
             for is_own, transport, values, count in rows
-            if transport is not None
+            if transport is not None  # None stands for tenants without endpoints, and endpoints for notices only.
         ]
         is_complete = len(rows) < _MAX_GROUPS and sum(row["endpoints"] for row in rows) <= limit
         return groups, is_complete
@@ -211,12 +218,14 @@ class TenantStore:
         texts = {(organization, str(reference)) for organization, reference in wanted}
         rows = await self._database.fetch("find_customers", *zip(*texts, strict=True))
         found: dict[CustomerKey, Customer] = {}
-        for organization, reference, tenant, parent, uid in rows:
-            # A match by uid within the organization wins over a match by id.
+        for organization, reference, tenant, parent, uid in rows:  # `uid` is None unless the reference matched it.
+            # A reference that looks like an id has two keys. `uid_first` gives the one that prefers a match by uid.
+            uid_key = (organization, uid_first(reference))
             if uid is not None and parent == organization:
-                found[organization, uid_first(reference)] = Customer(tenant, parent, uid)
+                found[uid_key] = Customer(tenant, parent, uid)
             else:
-                found.setdefault((organization, uid_first(reference)), Customer(tenant, parent))
+                found.setdefault(uid_key, Customer(tenant, parent))
+            # The other key is the plain text, which finds the customer with that id.
             if reference == tenant:
                 found[organization, reference] = Customer(tenant, parent)
         return {key: found[key] for key in wanted if key in found}
@@ -228,6 +237,7 @@ def _audit_details(config: TenantConfig) -> dict[str, object]:
 
 @contextmanager
 def _index_errors() -> Iterator[None]:
+    """Translate PostgreSQL's errors about the indexes on `tenants` to `InvalidTenant` and `NameTaken`."""
     try:
         yield
     except asyncpg.ProgramLimitExceededError as error:  # The search index holds the name.

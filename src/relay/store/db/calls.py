@@ -145,7 +145,7 @@ def _convert(rows: Sequence[asyncpg.Record | dict[str, object]], into: type[T]) 
 
 @cache
 def _shape(into: Any) -> tuple[tuple[str, ...], Any]:  # noqa: ANN401 - three kinds of class with no common base
-    """Return the names of a type's fields, and the type of a list of it."""
+    """Return the names of the fields of `into`, and the type `list[into]`."""
     if dataclasses.is_dataclass(into):
         names = tuple(field.name for field in dataclasses.fields(into))
     else:

@@ -31,7 +31,10 @@ Entropy = Callable[[int], bytes]
 
 @dataclass(frozen=True, slots=True)
 class StepResult:
-    """The number of items that a step handled, and the telemetry and wake-up that are due after its commit."""
+    """The result of a step. `handled` counts its items.
+
+    After the commit, the caller emits `events`, and signals new work to claim if `has_new_deliveries` is set.
+    """
 
     handled: int = 1
     events: tuple[TelemetryEvent, ...] = ()
@@ -56,7 +59,10 @@ class StepFailed(Exception):
 
 
 class Steps(Protocol):
-    """Work that `loop` advances in steps. After each, it pauses for `idle_ratio` times the step's duration."""
+    """Work that a background loop, named by `loop`, advances in steps.
+
+    After each step, the loop pauses for `idle_ratio` times the step's duration.
+    """
 
     idle_ratio: ClassVar[float]
 
@@ -73,7 +79,7 @@ class JobSteps(ABC):
     kind: ClassVar[JobKind]
     idle_ratio: ClassVar[float] = 1.0
     required_reserve: ClassVar[float] = 0.0
-    """The job waits while less than this share of the disk's reserve is free. The reserve is not for new events."""
+    """The job waits while less than this share of the disk's reserve (space that new events cannot use) is free."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -100,7 +106,7 @@ class JobSteps(ABC):
                     return None
                 if self.required_reserve and self._database.disk is not None:
                     self._database.disk.check_reserve(self.required_reserve)
-                if job["failures"]:
+                if job["failures"]:  # Clear the count, the error and the delay. A failed step rolls this back.
                     await on(connection).execute(self.kind.statement("set_failures"), job[self.kind.key], 0, None, 0.0)
                 return await self.step(connection, job)
         except Exception as error:
@@ -117,9 +123,11 @@ class JobSteps(ABC):
         return job
 
     async def _back_off(self, job: asyncpg.Record, error: Exception) -> StepFailed:
+        """Store a step's failure, postpone its job, and return the error to raise."""
         key, failures = job[self.kind.key], job["failures"]
         delay = RETRY_SECONDS[min(failures, len(RETRY_SECONDS) - 1)]
-        if isinstance(error, DiskFull):  # Waits for space do not add up, or a recovery would give up.
+        if isinstance(error, DiskFull):
+            # Restart the count, so that a recovery does not give up because it had to wait for space.
             failures, delay = 0, DISK_RETRY_SECONDS
         await self._database.execute(self.kind.statement("set_failures"), key, failures + 1, _describe(error), delay)
         return StepFailed(f"job {key} in {self.kind.table}, of tenant {job['tenant']}: {error}", delay)

@@ -21,13 +21,18 @@ def parse_runs(stored: str | None) -> tuple[ScriptRun, ...]:
 
 @dataclass(eq=False, slots=True)
 class _Write:
+    """A run that waits to be stored. `lease` is its delivery's ID and lease token."""
+
     lease: tuple[UUID, UUID]
     run: ScriptRun
     is_stored: bool = False
 
 
 class ScriptRuns:
-    """A dispatcher's access to script runs. It uses one connection at a time, so that outcomes never wait for it."""
+    """A dispatcher's access to script runs.
+
+    It uses one connection at a time, which leaves the pool's other connections free to record delivery outcomes.
+    """
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -40,12 +45,15 @@ class ScriptRuns:
         return {delivery: parse_runs(runs) for delivery, runs in rows}
 
     async def add(self, lease: tuple[UUID, UUID], run: ScriptRun) -> bool:
-        """Store a run durably, or return False if the lease was lost. Concurrent calls share a commit."""
+        """Store a run durably, or return False if `lease` (the delivery's ID and lease token) was lost.
+
+        Concurrent calls share a commit: the call that gets the lock writes the runs of all waiting calls.
+        """
         write = _Write(lease, run)
         self._unwritten.add(write)
         try:
             async with self._lock:
-                if write in self._unwritten:
+                if write in self._unwritten:  # Otherwise, another call has written it.
                     await self._write(list(self._unwritten))
         finally:
             self._unwritten.discard(write)
@@ -55,7 +63,7 @@ class ScriptRuns:
         deliveries, tokens = zip(*[write.lease for write in batch], strict=True)
         runs = [msgspec.json.encode(write.run).decode() for write in batch]
         rows = await self._database.fetch("add_script_runs", deliveries, tokens, runs)
-        held = set(map(tuple, rows))
+        held_leases = set(map(tuple, rows))
         for write in batch:
-            write.is_stored = write.lease in held
+            write.is_stored = write.lease in held_leases
         self._unwritten.difference_update(batch)

@@ -25,7 +25,8 @@ def parse_key_file(text: str) -> ServiceAccountKey:
     if not text.removeprefix("\ufeff").strip():
         raise ValueError("The key file is empty. Download the service account's key again")
     try:
-        # Terraform and Google's API return the file in Base64. A shell's `echo` can expand the key's line breaks.
+        # Terraform and Google's API return the file in Base64.
+        # `strict=False` accepts real line breaks in the private key, which a shell's `echo` can make from `\n`.
         document = json.loads(text.removeprefix("\ufeff") if "{" in text else b64decode(text), strict=False)
     except (ValueError, RecursionError):
         raise ValueError("The key is not JSON. Use the whole contents of the service account's key file") from None
@@ -34,13 +35,14 @@ def parse_key_file(text: str) -> ServiceAccountKey:
     if document.get("universe_domain", "googleapis.com") != "googleapis.com":
         raise ValueError("The key is for another cloud. Use a key whose universe_domain is googleapis.com")
     for name in ServiceAccountKey._fields:
-        if not (isinstance(value := document.get(name), str) and value and value.isascii()):
+        value = document.get(name)
+        if not (isinstance(value, str) and value and value.isascii()):
             raise ValueError(f"The key file has no valid {name}. Use the file as you downloaded it")
     return ServiceAccountKey(document["client_email"], document["private_key_id"], Secret(document["private_key"]))
 
 
 def normalize_key_file(text: str) -> str:
-    """Validate a key file, and return the same text for any formatting of it. Raises `ValueError`."""
+    """Validate a key file, and return its needed fields as JSON in one fixed format. Raises `ValueError`."""
     from relay.transports.pubsub.rsa_key import can_sign  # noqa: PLC0415 - it would slow every command
 
     key = parse_key_file(text)

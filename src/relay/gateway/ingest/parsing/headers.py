@@ -83,6 +83,7 @@ MAX_HOPS = 8
 
 DEFAULT_CONTENT_TYPE = "application/octet-stream"
 
+# Printable ASCII, with spaces and tabs only between other characters.
 _PRINTABLE = re.compile(r"[!-~](?:[\t -~]*[!-~])?")
 
 
@@ -90,6 +91,7 @@ _PRINTABLE = re.compile(r"[!-~](?:[\t -~]*[!-~])?")
 _MAX_STATE_MEMBERS = 32
 _MAX_STATE_LENGTH = 512
 _LONG_STATE_MEMBER = 128
+# The value is printable ASCII without "," and "=", and does not end in a space.
 _STATE_MEMBER = re.compile(r"[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{0,255}[!-+\--<>-~]")
 
 RawHeaders = Iterable[tuple[bytes, bytes]]
@@ -120,7 +122,8 @@ def read_headers(raw: RawHeaders) -> Headers:
     for name, value in raw:
         if name in INGEST_HEADERS:
             if name in headers:
-                # Subjects and ordering keys may contain commas, so repeated ones are joined with an invalid character.
+                # Subjects and ordering keys may contain commas, so repeated ones are joined with a newline,
+                # which their validation then rejects.
                 separator = b"\n" if name in (SUBJECT, ORDERING_KEY) else b", "
                 headers[name] += separator + value
             else:

@@ -29,7 +29,7 @@ order by 1 limit 1"""
 
 @dataclass(frozen=True, slots=True)
 class _Index:
-    kind: str
+    kind: str  # "index" or "unique index".
     name: str
     table: str
     definition: str

@@ -35,9 +35,11 @@ MAX_SHARED_BYTES = 256 * 1024
 """The payload bytes that can share a request. A larger payload is sent alone, and the topic's own limit applies."""
 
 CONFIRMATION_SHARE = 0.2
-"""The share of an attempt's time that must remain after waiting for a quota."""
+"""The share of an attempt's timeout that is kept for the broker's confirmation. A wait for a quota cannot use it."""
 
 QUOTA_MEMORY_SECONDS = 60.0
+"""Requests are sent one at a time until this long after a throttle ends."""
+
 MAX_THROTTLE_SECONDS = 300.0
 
 FIRST_VERSION_WITH_CLIENT_THROTTLING = 6
@@ -50,17 +52,19 @@ _NO_IDEMPOTENCE = {"is_transactional": 0, "producer_id": -1, "producer_epoch": -
 class _Response(NamedTuple):
     # Each partition's error code and first offset.
     partitions: dict[int, tuple[int, int]]
-    # The records that got the same code share one error, so that it counts as one failure.
+    # The error for each code. The records that got the same code share it, so that it counts as one failure.
     errors: dict[int, SendFailed]
     throttle_ms: int
 
 
 @dataclass(slots=True, eq=False)
 class _Request:
-    """A produce request that is sent in the next iteration of the event loop. Its most urgent record sets its times."""
+    """A produce request that is sent in the next iteration of the event loop."""
 
+    # The records, by partition.
     batches: defaultdict[int, list[Message]] = field(default_factory=lambda: defaultdict(list))
     size: int = 0
+    # The earliest deadline of any record.
     deadline: float = math.inf
     # The latest time to send that leaves `CONFIRMATION_SHARE` of every record's attempt.
     send_by: float = math.inf
@@ -97,8 +101,9 @@ class Appender:
         self._clock = clock
         # The request that new records can still join.
         self._collecting: _Request | None = None
+        # The requests that were sent and have no response yet.
         self._unconfirmed: set[_Request] = set()
-        self._turn = asyncio.Lock()
+        self._one_at_a_time = asyncio.Lock()
 
     async def append(self, partition: int, message: Message, deadline: float) -> str:
         """Append a record and describe its position. The leader waits until `deadline` for every in-sync replica."""
@@ -110,7 +115,7 @@ class Appender:
         except BrokerError as error:
             if error.result.error_class is not ErrorClass.MESSAGE_REJECTED or len(request.batches[partition]) == 1:
                 raise
-        # Kafka rejects a partition's whole batch, so this record may not be the cause.
+        # Kafka rejects a partition's whole batch, so this record may not be the cause. Send it again, alone.
         return await self._start_request().add(partition, message, deadline)
 
     @property
@@ -123,12 +128,13 @@ class Appender:
         return request
 
     async def _run(self, request: _Request) -> _Response | SendFailed:
+        """Close the request to new records and send it. Return a failure, which each record's caller then raises."""
         if self._collecting is request:
             self._collecting = None
         try:
-            has_quota = self._clock() < self._throttled_until + QUOTA_MEMORY_SECONDS
-            async with self._turn if has_quota else nullcontext():
-                if has_quota:
+            was_throttled = self._clock() < self._throttled_until + QUOTA_MEMORY_SECONDS
+            async with self._one_at_a_time if was_throttled else nullcontext():
+                if was_throttled:
                     await self._wait_for_quota(request)
                 return await self._send(request)
         except SendFailed as error:
@@ -137,11 +143,12 @@ class Appender:
             request.finished.set()
 
     async def _wait_for_quota(self, request: _Request) -> None:
+        """Wait until the broker's throttle ends. Raise `SendFailed` if that is too late for the request."""
         while self._throttled_until <= request.send_by:
             if (seconds := self._throttled_until - self._clock()) <= 0:
                 return
             await asyncio.sleep(seconds)  # noqa: TID251 - the broker chose the time
-        raise SendFailed(self._throttled())
+        raise SendFailed(self._throttled_result())
 
     async def _send(self, request: _Request) -> _Response:
         if not self.connection.is_usable:
@@ -157,19 +164,22 @@ class Appender:
             self._throttle(min(response.throttle_time_ms / 1000, MAX_THROTTLE_SECONDS))
         with reading("the confirmation"):
             [(_, partitions)] = response.topics
-            outcomes = {partition: (code, offset) for partition, code, offset, *_ in partitions}
+            reported = {partition: (code, offset) for partition, code, offset, *_ in partitions}
             # This raises `KeyError` if the response omits a partition.
-            outcomes = {partition: outcomes[partition] for partition in request.batches}
+            outcomes = {partition: reported[partition] for partition in request.batches}
         errors = {code: partition_error(code) for code, _ in outcomes.values() if code}
         return _Response(outcomes, errors, response.throttle_time_ms)
 
     def _throttle(self, seconds: float) -> None:
-        until = self._cluster.throttled_until[self._broker] = max(self._throttled_until, self._clock() + seconds)
-        # A request that is already on its way would otherwise time out, which looks like an outage.
+        """Record that the broker asked for a pause of `seconds`."""
+        until = max(self._throttled_until, self._clock() + seconds)
+        self._cluster.throttled_until[self._broker] = until
+        # A request that was already sent may time out during the pause, which looks like an outage. Closing the
+        # connection fails it as throttled instead.
         if any(request.send_by < until for request in self._unconfirmed):
-            self.connection.close(self._throttled())
+            self.connection.close(self._throttled_result())
 
-    def _throttled(self) -> SendResult:
+    def _throttled_result(self) -> SendResult:
         seconds = max(1, math.ceil(self._throttled_until - self._clock()))
         result = results.throttled(
             f"the client has exceeded its quota, and {self._broker} asked for a {seconds} s pause"
