@@ -20,7 +20,11 @@ def _row(provider: Provider) -> str:
     event_type = " and ".join(f"`{part}`" for part in provider.types[0].split()) if provider.types else "none"
     fallback = "the body's hash" if provider.has_unique_bodies else "none"
     event_id = " or ".join(f"`{each}`" for each in provider.ids) or fallback
-    facts = f"{provider.retries} | {provider.checked}" if provider.checked else "Depends on the vendor | Not a vendor"
+    facts = (
+        f"{provider.retries} | {provider.checked_against}"
+        if provider.checked_against
+        else "Depends on the vendor | Not a vendor"
+    )
     secret = provider.secret_name or "the URL"
     handler = ". ".join(filter(None, (_handler(provider), provider.reply_help)))
     return f"| `{provider.name}` | {secret} | {event_type} | {event_id} | {facts} | {handler} |"

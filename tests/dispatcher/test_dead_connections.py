@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopRetrying, LoopSucceeded, ReceiptsClosed
 from relay.store.db import statements
 from relay.store.db.database import Database
 from tests.support.dispatching import TUNING, DispatchHarness
@@ -74,7 +74,7 @@ def rounds(harness: DispatchHarness, loop: Loop) -> int:
 
 
 def is_blocked(harness: DispatchHarness, loop: Loop) -> bool:
-    return any(each.loop is loop for each in harness.emitted(LoopHeldUp))
+    return any(each.loop is loop for each in harness.emitted(LoopRetrying))
 
 
 def closed(harness: DispatchHarness) -> int:

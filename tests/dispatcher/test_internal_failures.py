@@ -14,7 +14,7 @@ from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import (
     DeadLettered,
     DeliveriesHandedBack,
-    DeliveryMetBug,
+    DeliveryCrashed,
     ReceiptsClosed,
     RetriesScheduled,
 )
@@ -155,7 +155,7 @@ async def test_delivery_without_event_is_dead_lettered_and_can_be_discarded(harn
     assert harness.emitted(DeadLettered) == [
         DeadLettered(EndpointRef("crm", "acct_default", endpoint), DeadReason.EVENT_MISSING, 1)
     ]
-    assert harness.emitted(DeliveryMetBug) == []
+    assert harness.emitted(DeliveryCrashed) == []
     (group,) = (await DeadLetters(harness.database).groups(TENANT, limit=10)).groups
     assert group.reason is DeadReason.EVENT_MISSING
     assert "journal" in (await harness.receipts.delivery(TENANT, delivery.id)).last_error

@@ -23,7 +23,7 @@ from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeadLettered,
     DeliveriesHandedBack,
-    DeliveryMetBug,
+    DeliveryCrashed,
     InFlightChanged,
     LeasesLost,
     LeasesReaped,
@@ -32,7 +32,7 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     ProcessStopped,
     ReceiptsClosed,
-    SendsFailedHere,
+    SendsFailedLocally,
     TelemetryEvent,
 )
 from relay.net import connection_setup
@@ -211,8 +211,8 @@ async def test_local_failure_costs_no_attempt_and_is_logged_once(
         await harness.advance_time(30)
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     assert {each.reason for each in harness.emitted(DeliveriesHandedBack)} == {HandBackReason.LOCAL}
-    recorded = [replace(each, delivery_id=None) for each in harness.emitted(SendsFailedHere)]
-    assert recorded == [SendsFailedHere(EndpointRef("billing", "acct_default", endpoint), 1, "Too many open files")]
+    recorded = [replace(each, delivery_id=None) for each in harness.emitted(SendsFailedLocally)]
+    assert recorded == [SendsFailedLocally(EndpointRef("billing", "acct_default", endpoint), 1, "Too many open files")]
     assert (await harness.delivery(receipt)).attempts == 1
 
 
@@ -278,7 +278,7 @@ async def test_bug_in_result_handling_frees_slots_and_spares_others(
         await harness.events(10, endpoint)
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 10)
         await harness.until(lambda: harness.emitted(InFlightChanged)[-1].count == 0)
-    assert [str(bug.error) for bug in harness.emitted(DeliveryMetBug)] == ["a bug"]
+    assert [str(bug.error) for bug in harness.emitted(DeliveryCrashed)] == ["a bug"]
 
 
 async def test_undecryptable_secret_blocks_only_its_endpoint(harness: DispatchHarness, receiver: Receiver) -> None:
@@ -340,7 +340,7 @@ async def test_bug_in_request_building_releases_only_that_delivery(
     async with harness.dispatching():
         await harness.events(10, endpoint)
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 10)
-    assert [str(bug.error) for bug in harness.emitted(DeliveryMetBug)] == ["a bug"]
+    assert [str(bug.error) for bug in harness.emitted(DeliveryCrashed)] == ["a bug"]
     assert harness.emitted(ProcessStopped)[0].abandoned == 0
     retried = await harness.receipts.delivery(TENANT, broken[0])
     assert retried is not None

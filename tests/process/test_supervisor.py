@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopRetrying, LoopStopped
 from relay.process.supervisor import (
     MAX_RESTART_SECONDS,
     MIN_RESTART_SECONDS,
@@ -64,15 +64,15 @@ async def test_stable_loop_restarts_after_minimum_delay() -> None:
 @pytest.mark.parametrize(
     ("fault", "expected"),
     [
-        (StoreUnavailable("away"), LoopHeldUp(Loop.REAPER, "away", MIN_RESTART_SECONDS)),
-        (StoreBusy("locked"), LoopHeldUp(Loop.REAPER, "locked", MIN_RESTART_SECONDS)),
+        (StoreUnavailable("away"), LoopRetrying(Loop.REAPER, "away", MIN_RESTART_SECONDS)),
+        (StoreBusy("locked"), LoopRetrying(Loop.REAPER, "locked", MIN_RESTART_SECONDS)),
         (rejected := WriteRejected("no such value"), LoopCrashed(Loop.REAPER, rejected, MIN_RESTART_SECONDS)),
         (bug := LoopBug(), LoopCrashed(Loop.REAPER, bug, MIN_RESTART_SECONDS)),
     ],
     ids=lambda each: type(each).__name__,
 )
 async def test_infrastructure_error_blocks_loop_and_bug_crashes_it(
-    fault: Exception, expected: LoopHeldUp | LoopCrashed
+    fault: Exception, expected: LoopRetrying | LoopCrashed
 ) -> None:
     recorder = EventRecorder()
 
@@ -83,7 +83,7 @@ async def test_infrastructure_error_blocks_loop_and_bug_crashes_it(
     await recorder.until(lambda: bool(recorder.of_type(type(expected))))
     task.cancel()
     await asyncio.wait([task])
-    assert next(each for each in recorder.events if isinstance(each, LoopHeldUp | LoopCrashed)) == expected
+    assert next(each for each in recorder.events if isinstance(each, LoopRetrying | LoopCrashed)) == expected
 
 
 async def test_one_crashing_loop_leaves_the_others_running() -> None:

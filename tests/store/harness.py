@@ -33,7 +33,7 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Appended, IdempotencyKey, Journal, NewEvent, Versions
 from relay.store.queue.claims import Claim
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from relay.store.queue.outcomes import RecordResult
 from tests.support.claiming import claim_due
 
@@ -264,9 +264,9 @@ class Harness:
         await self.sql("update deliveries set due_at = now() - interval '1 second' where status = 'pending'")
 
 
-def allowance_for(busy: Mapping[UUID, int]) -> Allowance:
+def allowance_for(busy: Mapping[UUID, int]) -> ClaimAllowance:
     """Return the allowance of a process with these in-flight counts and no concurrency windows."""
-    return Allowance(busy=busy)
+    return ClaimAllowance(busy=busy)
 
 
 def count_by_endpoint(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:

@@ -4,7 +4,7 @@ import asyncio
 from contextlib import contextmanager, suppress
 
 from relay.store.db.errors import StoreUnavailable
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 
 DEADLINE = 30.0
 SHORT_SECONDS = 0.1
@@ -18,7 +18,7 @@ async def until_available(operation):
                 return await operation()
 
 
-class AdjustableBarrier(Barrier):
+class AdjustableBarrier(QuorumBarrier):
     """A barrier that waits a long time for the quorum, except where a test expects the wait to time out."""
 
     def __init__(self, database, **options):

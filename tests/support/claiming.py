@@ -9,7 +9,7 @@ from uuid import uuid4
 from relay.store.db import statements
 from relay.store.queue.claims import Claim, ClaimStore
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from relay.store.queue.scans import FIRST_ENDPOINT
 
 _IS_BLOCKING = "select true from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
@@ -27,7 +27,7 @@ async def claim_due(queue: Queue, *, narrow: bool = False, **options) -> Claim:
 
 async def seconds_to_next_due(queue: Queue) -> float | None:
     """Return how long a dispatcher would wait, after a claim without slots has marked the blocked endpoints."""
-    await claim_due(queue, batch=1, token=uuid4(), lease_seconds=60, allowance=Allowance(others=0))
+    await claim_due(queue, batch=1, token=uuid4(), lease_seconds=60, allowance=ClaimAllowance(others=0))
     return min((await queue.scans.page()).due_in.values(), default=None)
 
 

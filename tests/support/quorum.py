@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from relay.domain.telemetry.events import TelemetryEvent
 from relay.store.db.database import Database
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from tests.support.runtime import real_runtime
 
 
-def single_node_barrier(database: Database) -> Barrier:
+def single_node_barrier(database: Database) -> QuorumBarrier:
     """Return a barrier with a quorum of one, which never waits."""
-    return Barrier(database, quorum=1, seconds=0.25, runtime=real_runtime(), emit=_ignore)
+    return QuorumBarrier(database, quorum=1, seconds=0.25, runtime=real_runtime(), emit=_ignore)
 
 
 def _ignore(_: TelemetryEvent) -> None:

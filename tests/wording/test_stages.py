@@ -17,7 +17,7 @@ def test_deliveries_sort_dead_then_active_then_delivered() -> None:
 @pytest.mark.parametrize(("boundary", "expected"), [("B3", StageStatus.AHEAD), ("B4", StageStatus.PASSED)])
 def test_event_is_sent_only_once_the_endpoint_has_received_it(boundary: str, expected: StageStatus) -> None:
     _, _, sent, _ = stages(receipt(delivery(boundary=boundary)))
-    assert sent.passage is expected
+    assert sent.status is expected
 
 
 def test_rerouted_event_has_passed_the_third_stage() -> None:
@@ -31,7 +31,7 @@ def test_rerouted_event_has_passed_the_third_stage() -> None:
         ],
     )
     _, _, route, _ = stages(rerouted)
-    assert (route.passage, route.at_ms) == (StageStatus.PASSED, 9000.0)
+    assert (route.status, route.at_ms) == (StageStatus.PASSED, 9000.0)
 
 
 @pytest.mark.parametrize(
@@ -57,4 +57,4 @@ def test_attempt_summary_has_the_confirmation_of_a_queue() -> None:
 def test_event_whose_deliveries_were_all_canceled_is_neither_sent_nor_confirmed() -> None:
     canceled = delivery(status="delivered", canceled=True, canceled_by="user", replaced_by=None)
     _, _, sent, confirmed = stages(receipt(canceled, state="closed", outcome="delivered"))
-    assert (sent.passage, confirmed.passage) == (StageStatus.STOPPED, StageStatus.AHEAD)
+    assert (sent.status, confirmed.status) == (StageStatus.STOPPED, StageStatus.AHEAD)

@@ -86,7 +86,7 @@ from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.queue.warm_up import warm_up_gateway
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
-from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
+from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, QuorumBarrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
@@ -127,7 +127,7 @@ class _Pools:
     appends: Database
     wakeups: Database
     checks: Database
-    barrier: Database  # For the `Barrier`, which waits until enough standbys have a commit.
+    barrier: Database  # For the `QuorumBarrier`, which waits until enough standbys have a commit.
     api: Database
 
 
@@ -137,7 +137,7 @@ class _Parts:
     authenticator: Authenticator
     validators: ValidatorPool
     scripts: ScriptPool
-    barrier: Barrier
+    barrier: QuorumBarrier
     emit: Listener
 
 
@@ -250,9 +250,9 @@ async def _report_drain(stop: asyncio.Event, emit: Listener) -> None:
     emit(ProcessDraining(Process.GATEWAY))
 
 
-def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener) -> Barrier:
+def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener) -> QuorumBarrier:
     seconds = settings.journal_timeout_ms / 1000 if settings.journal_quorum > 1 else SERVER_COMMIT_SECONDS
-    return Barrier(pools.barrier, quorum=settings.journal_quorum, seconds=seconds, runtime=runtime, emit=emit)
+    return QuorumBarrier(pools.barrier, quorum=settings.journal_quorum, seconds=seconds, runtime=runtime, emit=emit)
 
 
 async def _warn_of_unused_standbys(pools: _Pools) -> None:
@@ -300,7 +300,7 @@ def _gateway(
     rules: IngestRules,
     authenticator: Authenticator,
     runtime: Runtime,
-    barrier: Barrier,
+    barrier: QuorumBarrier,
     emit: Listener,
     local_dispatcher: LocalDispatcher | None,
 ) -> Gateway:

@@ -1,8 +1,7 @@
 """Assemble, start and stop one dispatcher process.
 
 The claimer leases due deliveries, the executor sends them, and the recorder writes their outcomes. The sequencer makes
-each ordering key's next delivery due. To "announce" an endpoint is to report that it has new deliveries. A "scan"
-searches the whole queue for deliveries that no gateway announced.
+each ordering key's next delivery due. A "scan" searches the whole queue for deliveries that no gateway reported.
 
 The dispatcher tries to release all its leases before `run` returns.
 """
@@ -94,7 +93,7 @@ class Dispatcher:
             budget_bytes=max(config.payload_budget_bytes, buffer_limit(MIN_BUDGET_PAYLOADS * config.max_payload_bytes)),
         )
         self._maintenance = Maintenance(
-            stores, config, scan_requests=self._scan_requests, announce=self._announce, runtime=runtime, emit=emit
+            stores, config, scan_requests=self._scan_requests, notify_due=self._notify_due, runtime=runtime, emit=emit
         )
         self._sequencer = self._maintenance.sequencer
         self._recorder = Recorder(
@@ -139,7 +138,7 @@ class Dispatcher:
         Return False if other dispatchers should be notified too, because this one is full or another one may be the
         broker's publisher.
         """
-        self._announce(endpoints)
+        self._notify_due(endpoints)
         self._notify_sequencer(is_scan=not endpoints)
         is_full = self._claimer.is_waiting_for_capacity or not self._in_flight.slots.free()
         return self._broker_loops is None and not is_full
@@ -192,7 +191,7 @@ class Dispatcher:
             max_payload_bytes=self._config.max_payload_bytes,
             runtime=self._runtime,
             on_settled=partial(self._on_results, ()),
-            announce=lambda endpoints: self._claimer.announce(endpoints),  # noqa: PLW0108 - the claimer is built later
+            notify_due=lambda endpoints: self._claimer.notify_due(endpoints),  # noqa: PLW0108 - built later
         )
 
     def _build_claimer(self, endpoint_cache: EndpointCache) -> Claimer:
@@ -267,14 +266,14 @@ class Dispatcher:
         wakeup.notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
-        self._announce(endpoints)
+        self._notify_due(endpoints)
         self._notify_sequencer(is_scan=not endpoints)
         self._on_listener_alive()
 
-    def _announce(self, endpoints: Sequence[UUID]) -> None:
+    def _notify_due(self, endpoints: Sequence[UUID]) -> None:
         # While the broker is in use, announced endpoints would pile up in the claimer and delay its fallback poll.
         if endpoints and not self._mode.is_active:
-            self._claimer.announce(endpoints)
+            self._claimer.notify_due(endpoints)
         else:
             self._scan_requests.notify()
         if self._broker_loops is not None:

@@ -36,8 +36,9 @@ class _AutoClosingSocket(socket.socket):
 class ConnectionSetup:
     """The addresses that one handle may connect to, and the outcome of its current request's attempts to connect.
 
-    `opened_connection` is true if libcurl tried to open a new connection instead of reusing one. `lost_pin` is true if
-    it tried its own DNS lookup, which happens when the pinned addresses have expired from its cache.
+    `opened_connection` is true if libcurl tried to open a new connection instead of reusing one.
+    `lost_pinned_addresses` is true if it tried its own DNS lookup, which happens when the pinned addresses have expired
+    from its cache.
     """
 
     __slots__ = (
@@ -50,7 +51,7 @@ class ConnectionSetup:
         "_rejection",
         "_route",
         "_tunnel_address",
-        "lost_pin",
+        "lost_pinned_addresses",
         "opened_connection",
     )
 
@@ -75,7 +76,7 @@ class ConnectionSetup:
 
     def reset(self) -> None:
         """Forget the attempts to connect."""
-        self.opened_connection = self.lost_pin = False
+        self.opened_connection = self.lost_pinned_addresses = False
         self._rejection: EgressRejection | None = None  # Why the egress policy rejected an address.
         self._local_error = ""  # Why a socket could not be created.
 
@@ -108,7 +109,7 @@ class ConnectionSetup:
     def connected_after(self) -> int | None:
         """Return the microseconds until the connection was ready, including TLS, or None if it never was."""
         getinfo = self._curl.getinfo
-        if self.lost_pin or (self._proxy_pin is not None and self.lacks_tunnel()):
+        if self.lost_pinned_addresses or (self._proxy_pin is not None and self.lacks_tunnel()):
             return None
         if not self.opened_connection:
             pretransfer: int = getinfo(pycurl.PRETRANSFER_TIME_T)
@@ -134,7 +135,7 @@ class ConnectionSetup:
                 return errors.rejection_class(self._rejection.reason), self._rejection.detail
             if self._local_error and not system_error:
                 return ErrorClass.LOCAL, self._local_error
-        if self.lost_pin or code == pycurl.E_COULDNT_RESOLVE_HOST:
+        if self.lost_pinned_addresses or code == pycurl.E_COULDNT_RESOLVE_HOST:
             self._on_error("libcurl tried to resolve a hostname itself", RuntimeError(text))
             return (
                 ErrorClass.LOCAL,
@@ -176,8 +177,8 @@ class ConnectionSetup:
         Return 1 (abort) for a hostname, or 0 (continue) for an IP address.
         """
         pin = self._proxy_pin or self._pin
-        self.lost_pin = pin is None or bool(pin.resolve)
-        return int(self.lost_pin)
+        self.lost_pinned_addresses = pin is None or bool(pin.resolve)
+        return int(self.lost_pinned_addresses)
 
     def _open_socket(self, _purpose: int, address: pycurl.CurlSockAddr) -> socket.socket | int:
         """Create the socket for an address that libcurl is about to connect to, if the address is allowed."""

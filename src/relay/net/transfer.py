@@ -136,7 +136,7 @@ class Transfer(Generic[Token]):
         # does open a new connection, the addresses that Relay gave it may have expired by then.
         if self.setup.opened_connection or self._header_lines or self._is_retry:
             return False
-        if self.setup.lost_pin:
+        if self.setup.lost_pinned_addresses:
             # libcurl wanted a new connection after the addresses expired. If it sent bytes first, the old one was dead.
             return bool(self.curl.getinfo(pycurl.REQUEST_SIZE))
         return code in errors.STALE_CONNECTION_CODES

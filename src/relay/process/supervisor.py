@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopHeldUp, LoopStarted, LoopStopped
+from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopRetrying, LoopStarted, LoopStopped
 from relay.store.db.errors import StoreUnavailable
 
 MIN_RESTART_SECONDS = 0.1
@@ -63,7 +63,7 @@ async def _run_with_restarts(loop: Loop, body: LoopBody, runtime: Runtime, emit:
             if runtime.monotonic() - started >= STABLE_SECONDS:
                 delay = MIN_RESTART_SECONDS
             if isinstance(error, StoreUnavailable):
-                emit(LoopHeldUp(loop, str(error), delay))
+                emit(LoopRetrying(loop, str(error), delay))
             else:
                 emit(LoopCrashed(loop, error, delay))
             await runtime.sleep(delay)

@@ -8,8 +8,7 @@ A caller needs one of the scopes that a use case declares. A portal session also
 A customer is restricted if it uses a portal session, or a key under its organization's `restrict_customer_keys`. The
 restrictions apply in every use case. The quota of changes counts only the use cases with `portal=True`.
 
-The `Barrier` is the object that waits until enough standbys have a commit. Its `missing` says why the quorum is
-unavailable, and is otherwise None.
+The `QuorumBarrier` waits until enough standbys have a commit.
 """
 
 from __future__ import annotations
@@ -41,7 +40,7 @@ from relay.store.db.filters import UnknownConsumer
 from relay.store.db.pool import borrowing_for
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.outages import outage_problem
@@ -71,8 +70,8 @@ class Client:
 
     `selected_tenant` is the tenant that the caller chose explicitly, for example with the `Relay-Tenant` header.
 
-    `is_planned` marks a step of `relay apply`, which plans a configuration file's changes and then makes them together.
-    Such a call skips the checks that wait for another process, because planning ran them and the apply's
+    `is_apply_step` marks a step of `relay apply`, which plans a configuration file's changes and then makes them
+    together. Such a call skips the checks that wait for another process, because planning ran them and the apply's
     transaction holds locks. The apply also waits for the quorum itself.
 
     `looks_in_customers` marks an organization's API request that names no tenant. See `relay.services.owners`.
@@ -81,7 +80,7 @@ class Client:
     deps: ServiceDeps
     caller: Caller
     selected_tenant: str | None = None
-    is_planned: bool = False
+    is_apply_step: bool = False
     looks_in_customers: bool = False
 
 
@@ -107,7 +106,9 @@ class Context:
     @cached_property
     def author(self) -> AuditActor:
         caller = self.caller
-        return AuditActor(caller.actor, caller.actors_tenant, self.new_id(), caller.user_name, self.client.is_planned)
+        return AuditActor(
+            caller.actor, caller.actors_tenant, self.new_id(), caller.user_name, self.client.is_apply_step
+        )
 
     @cached_property
     def egress(self) -> EgressPolicy:
@@ -209,7 +210,7 @@ class UseCase(Generic[P, R]):
                 elif self.needs_space:
                     client.deps.disk.require_space_for_change()
                 ctx = Context(client, await _find_customer_access(client))
-                waits = self.waits_for_quorum and not client.is_planned
+                waits = self.waits_for_quorum and not client.is_apply_step
                 async with _confirmed(client.deps.barrier) if waits else nullcontext():
                     if self.permission.portal and self.permission.scope is not Scope.READ:
                         await ctx.use_portal_quota(PortalQuota.CHANGES)
@@ -284,13 +285,13 @@ def command(
     )
 
 
-def require_quorum(barrier: Barrier) -> None:
-    if barrier.missing is not None:
+def require_quorum(barrier: QuorumBarrier) -> None:
+    if barrier.unavailable_reason is not None:
         raise ProblemError(_NO_QUORUM)
 
 
 @asynccontextmanager
-async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
+async def _confirmed(barrier: QuorumBarrier) -> AsyncIterator[None]:
     """Run the `with` block, then wait until enough standbys have confirmed its writes."""
     require_quorum(barrier)
     # After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost.

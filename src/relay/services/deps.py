@@ -40,7 +40,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
@@ -104,7 +104,7 @@ class ServiceDeps:
     authenticator: Authenticator
     health: HealthStore
     intake: HealthStore  # Like `health`, but on the connections that store events.
-    barrier: Barrier  # Waits until enough standbys have a commit.
+    barrier: QuorumBarrier  # Waits until enough standbys have a commit.
     publisher: Publisher
     rejections: RejectionStore  # The requests that vendor sources rejected and kept.
     retrier: Retrier  # Verifies those requests again.

@@ -14,7 +14,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.services.context import Client, store_errors
 from relay.store.db.pool import borrowing_for
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.web.problems import Problem
 
 _PREFIXES = (
@@ -47,7 +47,7 @@ async def client_in_owner(client: Client, resource: UUID) -> Client | None:
     if not caller.is_organization:
         return None
     with store_errors(), borrowing_for(caller.tenant):
-        customer = await deps.store(History).lookup.owning_customer(caller.tenant, resource)
+        customer = await deps.store(HistoryReader).lookup.owning_customer(caller.tenant, resource)
         if customer is None:
             return None
         switched = (await deps.authenticator.switch(caller, [customer]))[customer]

@@ -3,8 +3,7 @@
 Concurrent callers share one run of the checks, and results are cached to limit database load. The ingest checks can run
 separately, so that a lock on the delivery queue does not delay them.
 
-The `Barrier` waits until enough standbys have a commit. Its `missing` says why the quorum is unavailable, and is
-otherwise None.
+The `QuorumBarrier` waits until enough standbys have a commit.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from relay.services.response_model import ResponseModel
 from relay.store.db.errors import CannotWrite, DiskFull, StoreUnavailable, TooManyConnections
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
-from relay.store.replication.barrier import NO_CONFIRMATION, Barrier
+from relay.store.replication.barrier import NO_CONFIRMATION, QuorumBarrier
 from relay.store.replication.commit_settings import FSYNC_OFF
 
 CHECK_SECONDS = 2.0
@@ -55,7 +54,7 @@ class Readiness:
         *,
         health: HealthStore,
         intake: HealthStore,
-        barrier: Barrier,
+        barrier: QuorumBarrier,
         runtime: Runtime,
         late_seconds: float,
         check_seconds: float = CHECK_SECONDS,
@@ -70,7 +69,7 @@ class Readiness:
         self._scan_position = FIRST_ENDPOINT
         # The worst lateness in the current pass over all endpoints, and in the previous pass.
         self._late_so_far = self._late_before = 0.0
-        # The argument for `Barrier.confirmed` at a quorum of 1. It is None without synchronous standbys.
+        # The argument for `QuorumBarrier.confirmed` at a quorum of 1. It is None without synchronous standbys.
         self._epoch: int | None = None
         self.warnings: tuple[str, ...] = ()
         """Problems that the latest checks found, but that do not affect readiness."""
@@ -87,7 +86,7 @@ class Readiness:
         return await self._ingest_only.result()
 
     def _lacks_quorum(self) -> bool:
-        return self._barrier.missing is not None
+        return self._barrier.unavailable_reason is not None
 
     async def _check(self) -> Checks:
         storage, dispatcher, queue = await asyncio.gather(
@@ -119,8 +118,8 @@ class Readiness:
 
     async def _synchronous_standbys(self) -> str:
         """Check that the server's synchronous standbys, if it has any, confirm a commit."""
-        if self._barrier.missing is not None:
-            return self._barrier.missing
+        if self._barrier.unavailable_reason is not None:
+            return self._barrier.unavailable_reason
         try:
             async with asyncio.timeout(self._check_seconds):
                 return OK if await self._barrier.confirmed(self._epoch) else NO_CONFIRMATION
@@ -130,7 +129,7 @@ class Readiness:
     async def _journal(self) -> str:
         if await self._barrier.confirmed(now=True):
             return OK
-        return self._barrier.missing or OK
+        return self._barrier.unavailable_reason or OK
 
     async def _dispatcher(self) -> str:
         ago = await self._health.seconds_since(DISPATCHER)

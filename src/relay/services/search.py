@@ -19,7 +19,7 @@ from relay.services.receipts.models import ReceiptPage, ReceiptShown, SearchMatc
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.store.history.lookup import EndpointNames, Located, TenantLabel
 from relay.web.problems import Problem, ProblemError
 
@@ -43,8 +43,8 @@ async def search(ctx: Context, text: str) -> Matches:
     within = visible_tenant(ctx)
     tenants, endpoints, events = await asyncio.gather(
         _find_tenants(ctx, text),
-        ctx.deps.store(History).lookup.endpoints(within, text, limit=MAX_MATCHES),
-        ctx.deps.store(History).receipts(
+        ctx.deps.store(HistoryReader).lookup.endpoints(within, text, limit=MAX_MATCHES),
+        ctx.deps.store(HistoryReader).receipts(
             AllTenants(within), ReceiptFilter(event_id=text), limit=MAX_MATCHES, deliveries=0
         ),
     )
@@ -73,7 +73,7 @@ def _is_whole_id_match(match: SearchMatch | None) -> bool:
 
 @query()
 async def label_tenants(ctx: Context, tenants: Collection[str]) -> dict[str, TenantLabel]:
-    return await ctx.deps.store(History).lookup.labels(visible_tenant(ctx), tenants)
+    return await ctx.deps.store(HistoryReader).lookup.labels(visible_tenant(ctx), tenants)
 
 
 @query()
@@ -89,7 +89,7 @@ async def find_customer(ctx: Context, text: str) -> str:
 async def name_endpoints(ctx: Context, endpoint_ids: Iterable[str | None]) -> dict[str, EndpointNames]:
     """Return the name, description and URL of each endpoint that the caller can see, by its id."""
     wanted = {ids.parse(ids.ENDPOINT, text) for text in endpoint_ids if text}
-    found = await ctx.deps.store(History).lookup.endpoint_names(visible_tenant(ctx), wanted) if wanted else {}
+    found = await ctx.deps.store(HistoryReader).lookup.endpoint_names(visible_tenant(ctx), wanted) if wanted else {}
     return {
         ids.write(ids.ENDPOINT, key): names._replace(url=mask_endpoint_url(names.url)) for key, names in found.items()
     }
@@ -102,7 +102,9 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
     Otherwise the caller stays in its current tenant, so other tenants' resources return 404.
     """
     unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant)
-    located = None if tenant is None else await ctx.deps.store(History).lookup.by_id(visible_tenant(ctx), resource)
+    located = (
+        None if tenant is None else await ctx.deps.store(HistoryReader).lookup.by_id(visible_tenant(ctx), resource)
+    )
     if located is None or located.tenant == ctx.tenant:
         return unchanged
     owner = await ctx.deps.store(TenantStore).get(located.tenant)
@@ -116,7 +118,7 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
 
 async def _locate(ctx: Context, text: str) -> Located | None:
     wanted = uuid_in(text)
-    return None if wanted is None else await ctx.deps.store(History).lookup.by_id(visible_tenant(ctx), wanted)
+    return None if wanted is None else await ctx.deps.store(HistoryReader).lookup.by_id(visible_tenant(ctx), wanted)
 
 
 async def _find_tenants(ctx: Context, text: str) -> list[str]:

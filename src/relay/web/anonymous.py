@@ -2,7 +2,7 @@
 
 Refusing new connections at a limit would let stalled ones lock real senders out. Instead, connections are grouped, and
 the oldest connection of the group that holds the most is shed (closed). A flood therefore displaces only its own kind.
-Each connection's `ConnectionAccount` counts its memory and chooses its group. The groups are:
+Each connection's `ConnectionMemoryAccount` counts its memory and chooses its group. The groups are:
 
 - the requests to one organization's vendor sources, divided in the same way by tenant and then by source;
 - known connections, which authenticated an earlier request, such as a proxy's;
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from starlette.types import Scope
 
 ACCOUNT = "relay.account"
-"""The key of the `ConnectionAccount` in an ASGI scope."""
+"""The key of the `ConnectionMemoryAccount` in an ASGI scope."""
 
 SMALL_BYTES = 32 * 1024
 
@@ -59,7 +59,7 @@ class AnonymousLimits:
 
 @dataclass(slots=True)
 class _Group:
-    sizes: OrderedDict[ConnectionAccount, int] = field(default_factory=OrderedDict)
+    sizes: OrderedDict[ConnectionMemoryAccount, int] = field(default_factory=OrderedDict)
     """The memory of each connection, oldest first."""
     memory: int = 0
 
@@ -75,10 +75,10 @@ class AnonymousConnections:
         self._shed_memory = 0  # The bytes shed since freed memory was last returned to the system.
         # A group's name is a path: (organization, tenant, source), or a single part such as ("small connections",).
         self._groups: dict[Owner, _Group] = {}
-        self._group_names: dict[ConnectionAccount, Owner] = {}
+        self._group_names: dict[ConnectionMemoryAccount, Owner] = {}
         self._turns: deque[Callable[[], None]] = deque()  # The callbacks that wait in `take_turn`.
 
-    def update(self, account: ConnectionAccount, name: Owner, size: int) -> None:
+    def update(self, account: ConnectionMemoryAccount, name: Owner, size: int) -> None:
         """Record a connection's group and memory, and shed connections until the rest are within the limits."""
         if self._group_names.get(account, name) != name:
             self.remove(account)
@@ -92,7 +92,7 @@ class AnonymousConnections:
             self._shed_oldest(heaviest({name: group.memory for name, group in self._groups.items()}))
         self._shed_down_to(self._limits.connections)
 
-    def remove(self, account: ConnectionAccount) -> None:
+    def remove(self, account: ConnectionMemoryAccount) -> None:
         if (name := self._group_names.pop(account, None)) is None:
             return
         group = self._groups[name]
@@ -144,7 +144,7 @@ class AnonymousConnections:
         self._unreported = 0
 
 
-class ConnectionAccount:
+class ConnectionMemoryAccount:
     """The memory that one connection holds for requests that have not authenticated.
 
     `on_shed` closes the connection, and `on_overflow` makes it stop reading for a moment.

@@ -17,7 +17,7 @@ from starlette.types import Message, Receive, Scope, Send
 
 from relay.domain import fair_share
 from relay.portability.resources import buffer_limit
-from relay.web.anonymous import ACCOUNT, ConnectionAccount
+from relay.web.anonymous import ACCOUNT, ConnectionMemoryAccount
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.responses import HttpResponse
 
@@ -113,7 +113,7 @@ class RequestBody:
         content_length: bytes | None,
         chunked: bool,
         arrived: bytes | None = None,
-        account: ConnectionAccount | None = None,
+        account: ConnectionMemoryAccount | None = None,
     ) -> None:
         self.account = account
         self._receive = receive

@@ -13,7 +13,7 @@ import json
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from relay.domain.endpoints.retry_changes import Advice, RetryWarning
+from relay.domain.endpoints.retry_changes import RetryAdvice, RetryWarning
 from relay.domain.plurals import inflect
 from relay.wording.endpoint_flags import flags_for, shell_line
 
@@ -60,7 +60,7 @@ def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) 
     return [" ".join(sentences)]
 
 
-def _describe_advice(advice: Advice, *, with_flags: bool) -> str:
+def _describe_advice(advice: RetryAdvice, *, with_flags: bool) -> str:
     """Say which options to set instead, and which retries they would give."""
     usual, of_vendors = advice.outlook
     result = f"{usual.attempts} attempts over {_duration(usual.seconds)}"

@@ -45,7 +45,7 @@ class Stage:
     """
 
     code: str
-    passage: StageStatus
+    status: StageStatus
     summary: str
     at_ms: float | None
 

@@ -16,7 +16,7 @@ from relay.domain.telemetry.events import (
     DeadLettered,
     DeliveriesAcked,
     Loop,
-    LoopHeldUp,
+    LoopRetrying,
     LoopSucceeded,
 )
 from relay.store.db.database import Database
@@ -92,10 +92,10 @@ async def test_database_outage_is_reported_and_retried(database: Database) -> No
     stats = StatsBuffer(store, runtime)
     stats(committed(1))
     async with asyncio.timeout(TIMEOUT_SECONDS), flushing_stats(stats, runtime, recorder):
-        await recorder.until(lambda: len(recorder.of_type(LoopHeldUp)) >= 2)
+        await recorder.until(lambda: len(recorder.of_type(LoopRetrying)) >= 2)
         store.is_unavailable = False
         await recorder.until(lambda: len(recorder.of_type(LoopSucceeded)) >= 1)
-    assert {each.loop for each in recorder.of_type(LoopHeldUp)} == {Loop.TALLY}
+    assert {each.loop for each in recorder.of_type(LoopRetrying)} == {Loop.TALLY}
     assert await total(database, COMMITS) == 1
 
 
@@ -112,7 +112,7 @@ async def test_failed_final_flush_is_reported(database: Database) -> None:
     stats = StatsBuffer(store, real_runtime())
     async with asyncio.timeout(TIMEOUT_SECONDS), flushing_stats(stats, real_runtime(), recorder):
         stats(committed(5))
-    (reported,) = recorder.of_type(LoopHeldUp)
+    (reported,) = recorder.of_type(LoopRetrying)
     assert (reported.loop, "away" in reported.reason) == (Loop.TALLY, True)
 
 

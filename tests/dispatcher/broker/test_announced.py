@@ -9,13 +9,16 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.broker.announced import AnnouncementTracker
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.support.variants import slow_after
 
 ENDPOINT, OTHER, LAST = UUID(int=10), UUID(int=20), UUID(int=30)
-HEALTHY, FAILING = Holder("acct_a", Standing.RESPONSIVE), Holder("acct_a", Standing.FAILING)
+HEALTHY, FAILING = (
+    CapacityHolder("acct_a", EndpointStanding.RESPONSIVE),
+    CapacityHolder("acct_a", EndpointStanding.FAILING),
+)
 
 
 def rows(count: int, first: int = 1) -> tuple[ReadyDelivery, ...]:
@@ -93,7 +96,7 @@ def test_endpoint_is_forgotten_when_scan_finds_it_empty(after: UUID, resume_afte
 
 
 def of_tenant(number, queue):
-    return dataclasses.replace(queue, holder=Holder(f"acct_{number}", Standing.RESPONSIVE))
+    return dataclasses.replace(queue, holder=CapacityHolder(f"acct_{number}", EndpointStanding.RESPONSIVE))
 
 
 def suspect_queues(number: int) -> list[ReadyQueue]:
@@ -130,7 +133,7 @@ def test_deep_backlogs_do_not_starve_new_endpoint() -> None:
     assert tracker.select_new(scan(*deep, fresh), 60.0) == ids(1, 9_000)
 
 
-@pytest.mark.parametrize("noisy", [FAILING, Holder("acct_noisy", Standing.RESPONSIVE)])
+@pytest.mark.parametrize("noisy", [FAILING, CapacityHolder("acct_noisy", EndpointStanding.RESPONSIVE)])
 def test_other_backlogs_leave_space_for_each_next_delivery(noisy) -> None:
     tracker = AnnouncementTracker(limit=1_000)
     queues = [dataclasses.replace(each, holder=noisy) for each in suspect_queues(1_500)]

@@ -29,7 +29,7 @@ from relay.domain.telemetry.events import (
     LoopCrashed,
     ProcessStopped,
 )
-from relay.domain.telemetry.maintenance import BrokerStrangersFound
+from relay.domain.telemetry.maintenance import UnknownBrokerEntriesFound
 from relay.store.journal.append import Journal
 from relay.store.queue import announcements
 from relay.store.queue.claims import Claim, ClaimStore
@@ -589,15 +589,15 @@ async def test_foreign_ids_are_reported_once_a_minute(
         await harness.until(lambda: len(attempted(harness)) == 50)
         await other.announce([list(attempted(harness))])  # These IDs are delivered but known.
         await until_drained(other)
-        assert not harness.emitted(BrokerStrangersFound)
+        assert not harness.emitted(UnknownBrokerEntriesFound)
         async with asyncio.timeout(DEADLINE):
-            while not harness.emitted(BrokerStrangersFound):
+            while not harness.emitted(UnknownBrokerEntriesFound):
                 await other.announce([[uuid4() for _ in range(7)]])
                 await until_drained(other)
         for _ in range(3):
             await other.announce([[uuid4() for _ in range(7)]])
             await until_drained(other)
-    assert [event.count for event in harness.emitted(BrokerStrangersFound)] == [7]
+    assert [event.count for event in harness.emitted(UnknownBrokerEntriesFound)] == [7]
 
 
 async def test_reclaimed_messages_respect_held_limit(

@@ -12,7 +12,7 @@ import pytest
 from relay.dispatcher.maintenance import pruner
 from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopRetrying, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, QueueMeasured, RetentionMeasured
 from relay.store.disk.reclaim import SpaceReclaimer
 from relay.store.maintenance.retention import Retention, RetentionPeriods
@@ -144,8 +144,8 @@ def dropped(harness: DispatchHarness, table: DayTable) -> list[DaysDropped]:
     return [each for each in harness.emitted(DaysDropped) if each.table is table]
 
 
-def blocked_events(harness: DispatchHarness, loop: Loop) -> list[LoopHeldUp]:
-    return [each for each in harness.emitted(LoopHeldUp) if each.loop is loop]
+def blocked_events(harness: DispatchHarness, loop: Loop) -> list[LoopRetrying]:
+    return [each for each in harness.emitted(LoopRetrying) if each.loop is loop]
 
 
 def pruner_rounds(harness: DispatchHarness) -> list[LoopSucceeded]:

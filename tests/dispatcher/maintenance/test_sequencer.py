@@ -21,7 +21,7 @@ async def test_first_ordered_endpoint_does_not_wait_for_the_poller(harness, rece
 
     sequencer = Sequencer(
         store=OrderingStore(harness.database),
-        announce=announced.put_nowait,
+        notify_due=announced.put_nowait,
         poll_seconds=0.01,
         poller=SimpleNamespace(wait_for_work=suspend),
         runtime=real_runtime(),

@@ -9,7 +9,7 @@ import pytest
 
 from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.maintenance.sequencer import UNUSED_PACE_SECONDS, Sequencer
-from relay.dispatcher.pipeline.rotation import Rotation
+from relay.dispatcher.pipeline.rotation import ClaimRotation
 from relay.domain.endpoints.config import Ordering
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
@@ -54,8 +54,8 @@ async def test_idle_claimer_wakes_for_the_next_token(harness, receiver, monkeypa
 
 
 async def test_idle_claimer_sleeps_through_responses(harness, monkeypatch):
-    plans, take = [], Rotation.take
-    monkeypatch.setattr(Rotation, "take", lambda *args: plans.append(args) or take(*args))
+    plans, take = [], ClaimRotation.take
+    monkeypatch.setattr(ClaimRotation, "take", lambda *args: plans.append(args) or take(*args))
     async with ManualReceiver() as receiver, harness.dispatching(NO_POLLING):
         endpoint = await harness.endpoint(receiver.url)
         await until_listening(harness)

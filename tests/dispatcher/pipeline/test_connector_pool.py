@@ -9,7 +9,7 @@ import pytest
 from relay.dispatcher.pipeline.connector_pool import PoolLimits
 from relay.dispatcher.pipeline.delivery_sender import DeliverySender
 from relay.domain.delivery import results
-from relay.domain.telemetry.events import SendsFailedHere
+from relay.domain.telemetry.events import SendsFailedLocally
 from relay.transports.message import prepare_messages
 from tests.support.connectors import cached, sending
 from tests.support.deliveries import destination, new_id
@@ -138,6 +138,6 @@ async def test_full_pool_never_dead_letters(harness, monkeypatch):
         receipt = await harness.event(await harness.endpoint(broker.url, transport="kafka"))
         await harness.execute("update deliveries set internal_failures = 1000000")
         async with harness.dispatching():
-            await harness.until(lambda: bool(harness.emitted(SendsFailedHere)))
+            await harness.until(lambda: bool(harness.emitted(SendsFailedLocally)))
     delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.attempts) == ("pending", 0)

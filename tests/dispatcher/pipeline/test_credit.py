@@ -6,7 +6,7 @@ import pytest
 
 from relay.dispatcher.pipeline import endpoint_queues
 from relay.dispatcher.pipeline.endpoint_queues import BACKLOG_SECONDS, INITIAL_WINDOW, SLOW_SECONDS, TROUBLE_SECONDS
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from tests.dispatcher.pipeline.test_slow_tenants import QUIET, Scheduler
 
 CRM = UUID(int=1)
@@ -24,13 +24,13 @@ def offer(scheduler, endpoints, now, *, age=0.0, claims=10):
     return sent
 
 
-def scheduler_for_crm(standing=Standing.RESPONSIVE):
+def scheduler_for_crm(standing=EndpointStanding.RESPONSIVE):
     scheduler = Scheduler()
-    scheduler.queues.identify({CRM: Holder("acct_crm", standing)}, 0.0)
+    scheduler.queues.identify({CRM: CapacityHolder("acct_crm", standing)}, 0.0)
     return scheduler
 
 
-@pytest.mark.parametrize("standing", [Standing.UNTESTED, Standing.RESPONSIVE])
+@pytest.mark.parametrize("standing", [EndpointStanding.UNTESTED, EndpointStanding.RESPONSIVE])
 def test_new_events_get_half_of_the_slots_before_any_response(standing):
     assert offer(scheduler_for_crm(standing), [CRM], 0.0) == 256
 
@@ -88,22 +88,24 @@ def test_remembered_troubles_are_bounded(monkeypatch):
     assert [queues.credit(endpoint, 0.0) for endpoint in endpoints] == [2, 0, 0]
 
 
-@pytest.mark.parametrize("standing", [Standing.UNTESTED, Standing.RESPONSIVE])
+@pytest.mark.parametrize("standing", [EndpointStanding.UNTESTED, EndpointStanding.RESPONSIVE])
 @pytest.mark.parametrize("other_tenants", [0, 12, 20])
 def test_hanging_endpoint_leaves_slots_for_its_own_tenant(standing, other_tenants):
     scheduler = scheduler_for_crm(standing)
     for number in range(other_tenants):
-        scheduler.slots.add(Holder(f"acct_{number}", Standing.RESPONSIVE), 1)
+        scheduler.slots.add(CapacityHolder(f"acct_{number}", EndpointStanding.RESPONSIVE), 1)
     assert offer(scheduler, [CRM], 0.0) > 128
-    scheduler.slots.add(Holder("acct_late", standing), 8)
-    scheduler.add(QUIET, 0.0, Holder("acct_crm", standing))
+    scheduler.slots.add(CapacityHolder("acct_late", standing), 8)
+    scheduler.add(QUIET, 0.0, CapacityHolder("acct_crm", standing))
     assert scheduler.claim(0.0).get(QUIET)
 
 
-@pytest.mark.parametrize("standing", [Standing.UNTESTED, Standing.RESPONSIVE])
+@pytest.mark.parametrize("standing", [EndpointStanding.UNTESTED, EndpointStanding.RESPONSIVE])
 @pytest.mark.parametrize(("tenants", "endpoints"), [(1, 2), (1, 300), (20, 20), (20, 300), (200, 200)])
 def test_hanging_endpoints_leave_slots_for_a_quiet_tenant(standing, tenants, endpoints):
-    hanging = {UUID(int=number + 1): Holder(f"acct_{number % tenants}", standing) for number in range(endpoints)}
+    hanging = {
+        UUID(int=number + 1): CapacityHolder(f"acct_{number % tenants}", standing) for number in range(endpoints)
+    }
     held = []
     for age in (BACKLOG_SECONDS, 0.0):
         scheduler = Scheduler()
@@ -111,7 +113,7 @@ def test_hanging_endpoints_leave_slots_for_a_quiet_tenant(standing, tenants, end
         held.append(offer(scheduler, hanging, 0.0, age=age))
     without_credit, with_credit = held
     assert with_credit <= max(256, without_credit)
-    scheduler.add(QUIET, 0.0, Holder("acct_quiet", standing))
+    scheduler.add(QUIET, 0.0, CapacityHolder("acct_quiet", standing))
     assert scheduler.claim(0.0)[QUIET] > 0
 
 

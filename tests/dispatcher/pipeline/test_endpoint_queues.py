@@ -12,7 +12,7 @@ from relay.dispatcher.pipeline.endpoint_queues import (
     EndpointQueue,
     EndpointQueues,
 )
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from tests.support.deliveries import new_id
 
 LIMIT = 40
@@ -98,19 +98,19 @@ def test_silent_endpoint_borrows_one_slot_per_second_up_to_the_initial_window():
 
 
 def test_recent_results_override_the_standing_in_the_database() -> None:
-    queues, stored = EndpointQueues(LIMIT), {CRM: Holder("acct_a", Standing.UNTESTED)}
+    queues, stored = EndpointQueues(LIMIT), {CRM: CapacityHolder("acct_a", EndpointStanding.UNTESTED)}
     queues.identify(stored, 0.0)
-    for finish, standing in ((fail, Standing.FAILING), (succeed, Standing.RESPONSIVE)):
+    for finish, standing in ((fail, EndpointStanding.FAILING), (succeed, EndpointStanding.RESPONSIVE)):
         finish(queues, fill(queues, CRM))
         queues.identify(stored, 0.5)
         assert queues.directory.get(CRM).holder.standing is standing
     queues.identify(stored, 5.0)
-    assert queues.directory.get(CRM).holder.standing is Standing.UNTESTED
+    assert queues.directory.get(CRM).holder.standing is EndpointStanding.UNTESTED
 
 
 def test_idle_endpoint_leaves_the_directory() -> None:
     queues = EndpointQueues(LIMIT)
-    queues.identify({CRM: Holder("acct_a", Standing.RESPONSIVE)}, 0.0)
+    queues.identify({CRM: CapacityHolder("acct_a", EndpointStanding.RESPONSIVE)}, 0.0)
     for now in (300.0, 600.0):
         assert queues.directory.get(CRM) is not None
         queues.identify({}, now)

@@ -12,13 +12,13 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from relay.store.queue.claims import LargePayload
 from relay.transports.http import request as http
 from tests.support.deliveries import claimed, destination, new_id
 
 LIMIT, BUDGET, SIZE = 6, 1_000, 100
-HOLDERS = [Holder("acct_a", standing) for standing in Standing]
+HOLDERS = [CapacityHolder("acct_a", standing) for standing in EndpointStanding]
 RECEIPTS = [new_id() for _ in range(2)]
 ENDPOINTS = [new_id() for _ in range(3)]
 

@@ -15,7 +15,7 @@ from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeliveriesHandedBack,
-    DeliveryMetBug,
+    DeliveryCrashed,
     Loop,
     LoopSucceeded,
     ReceiptsClosed,
@@ -192,7 +192,7 @@ async def test_bugs_in_result_handling_leak_no_slots(
     async with harness.dispatching(replace(TUNING, concurrency=SLOTS)):
         await harness.events(BUGS + EVENTS, endpoint)
         await harness.until(lambda: closed(harness) == BUGS + EVENTS)
-    assert len(harness.emitted(DeliveryMetBug)) == BUGS > SLOTS
+    assert len(harness.emitted(DeliveryCrashed)) == BUGS > SLOTS
 
 
 @pytest.mark.parametrize("name", slow_after(1, ["records", "claims"]))

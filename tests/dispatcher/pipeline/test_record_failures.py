@@ -6,7 +6,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.events import DeadLettered, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
+from relay.domain.telemetry.events import DeadLettered, Loop, LoopCrashed, LoopRetrying, ReceiptsClosed
 from tests.support.claiming import claim_due
 from tests.support.dispatching import DispatchHarness
 from tests.support.failing_inserts import (
@@ -99,5 +99,5 @@ async def test_last_attempt_that_another_dispatcher_reaped_is_repeated(harness, 
     assert ((await harness.delivery(receipt)).status, len(receiver.received())) == (status, 1)
 
 
-def blocked_events(harness: DispatchHarness) -> list[LoopHeldUp]:
-    return [each for each in harness.emitted(LoopHeldUp) if each.loop is Loop.RECORDER]
+def blocked_events(harness: DispatchHarness) -> list[LoopRetrying]:
+    return [each for each in harness.emitted(LoopRetrying) if each.loop is Loop.RECORDER]

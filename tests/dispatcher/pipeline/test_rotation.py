@@ -8,17 +8,17 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.dispatcher.pipeline.rotation import RETRY_SECONDS, Rotation
+from relay.dispatcher.pipeline.rotation import RETRY_SECONDS, ClaimRotation
 from relay.dispatcher.pipeline.turns import TURN_DELIVERIES
 from relay.domain.delivery.outcome import DeferralReason
-from relay.domain.delivery.shares import Holder, Standing
-from relay.store.queue.claims import Remainder
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
+from relay.store.queue.claims import UnclaimedBacklog
 from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE, Ownership, ScanPage
 
 A, B, C = (UUID(int=number) for number in range(3))
 MANY = [UUID(int=number) for number in range(10, 10 + 4 * SCAN_SIZE)]
-QUIET, NOISY = (Holder(tenant, Standing.RESPONSIVE) for tenant in ("acct_quiet", "acct_noisy"))
-MORE = Remainder(0.0, 1, None)
+QUIET, NOISY = (CapacityHolder(tenant, EndpointStanding.RESPONSIVE) for tenant in ("acct_quiet", "acct_noisy"))
+MORE = UnclaimedBacklog(0.0, 1, None)
 LIMIT = 600
 
 
@@ -31,11 +31,11 @@ def in_flight():
 
 @pytest.fixture
 def rotation(in_flight):
-    return Rotation(in_flight, horizon_seconds=2.0, limit=LIMIT)
+    return ClaimRotation(in_flight, horizon_seconds=2.0, limit=LIMIT)
 
 
 def take(rotation, visits=9, now=0.0):
-    return list(rotation.take(visits, 300, now).shares)
+    return list(rotation.take(visits, 300, now).max_deliveries)
 
 
 def put_back(rotation, remainders, busy=None):
@@ -51,32 +51,34 @@ def test_endpoint_with_more_deliveries_goes_to_the_back(rotation):
 
 def test_endpoint_is_visited_when_its_next_delivery_is_due(rotation):
     rotation.add_page(ScanPage({A: 1.5, B: 0.0, C: 60.0}, FIRST_ENDPOINT, Ownership({B: QUIET})), 0.0)
-    put_back(rotation, {A: Remainder(1.0, 1, None)})
+    put_back(rotation, {A: UnclaimedBacklog(1.0, 1, None)})
     assert [take(rotation, now=now) for now in (0.0, 0.9, 1.0, 1.5, 100.0)] == [[B], [], [A], [], []]
 
 
 def test_new_events_get_no_turn_during_a_short_wait_for_tokens(rotation):
-    short = Remainder(0.5, 5, DeferralReason.RATE_LIMIT, awaits_tokens=True)
-    put_back(rotation, {A: short, B: short._replace(seconds=1.5), C: Remainder(0.6, 0, DeferralReason.RATE_LIMIT)})
+    short = UnclaimedBacklog(0.5, 5, DeferralReason.RATE_LIMIT, awaits_tokens=True)
+    put_back(
+        rotation, {A: short, B: short._replace(seconds=1.5), C: UnclaimedBacklog(0.6, 0, DeferralReason.RATE_LIMIT)}
+    )
     rotation.add([A, B, C], 0.1)
     assert [take(rotation, now=now) for now in (0.1, 0.5)] == [[B, C], [A]]
     assert [rotation.end_refills([A]) for _ in range(2)] == [True, False]
 
 
 def test_wait_for_one_token_counts_from_the_start_of_the_claim(rotation):
-    remainder = Remainder(0.5, 1, DeferralReason.RATE_LIMIT, awaits_tokens=True)
+    remainder = UnclaimedBacklog(0.5, 1, DeferralReason.RATE_LIMIT, awaits_tokens=True)
     rotation.put_back({A: remainder}, {}, 0.125, contended=False, claim_seconds=0.125)
     assert rotation.next_timer == 0.5
 
 
 def test_endpoint_that_yielded_nothing_is_not_retried_at_once(rotation):
-    put_back(rotation, {A: Remainder(0.0, 0, None)})
+    put_back(rotation, {A: UnclaimedBacklog(0.0, 0, None)})
     assert [take(rotation, now=now) for now in (0.0, RETRY_SECONDS)] == [[], [A]]
 
 
 def test_full_endpoint_waits_for_one_of_its_own_slots(rotation, in_flight):
     mine, _, other = (in_flight.queues.acquire(endpoint, 0.0) for endpoint in (A, A, B))
-    put_back(rotation, {A: Remainder(0.0, 1, DeferralReason.ENDPOINT_CONCURRENCY)}, busy={A: 1})
+    put_back(rotation, {A: UnclaimedBacklog(0.0, 1, DeferralReason.ENDPOINT_CONCURRENCY)}, busy={A: 1})
     in_flight.queues.release(other)
     assert take(rotation) == []
     in_flight.queues.release(mine)
@@ -88,8 +90,8 @@ def test_failing_endpoint_is_visited_until_its_first_attempts_fill_their_slots(r
     queues = in_flight.queues
     queues.on_failure(queues.acquire(A, 0.0), 0.0, at_least=slots)
     for busy in range(slots):
-        put_back(rotation, {A: Remainder(0.0, 1, DeferralReason.ENDPOINT_CONCURRENCY)}, busy={A: busy})
-        assert rotation.take(9, 300, 0.0).shares == ({A: slots - busy - 1} if busy + 1 < slots else {})
+        put_back(rotation, {A: UnclaimedBacklog(0.0, 1, DeferralReason.ENDPOINT_CONCURRENCY)}, busy={A: busy})
+        assert rotation.take(9, 300, 0.0).max_deliveries == ({A: slots - busy - 1} if busy + 1 < slots else {})
         queues.acquire(A, 0.0)
 
 
@@ -107,9 +109,9 @@ def test_tenants_alternate_however_many_endpoints_they_have(rotation):
 
 @pytest.mark.parametrize(("has_several_tenants", "planned"), [(True, TURN_DELIVERIES), (False, 300)])
 def test_one_of_several_tenants_gets_only_part_of_a_claim(has_several_tenants, planned):
-    rotation = Rotation(InFlightDeliveries(limit=512, budget_bytes=16 << 20), horizon_seconds=2.0)
+    rotation = ClaimRotation(InFlightDeliveries(limit=512, budget_bytes=16 << 20), horizon_seconds=2.0)
     rotation.identify(MANY[:100], Ownership(dict.fromkeys(MANY[:100], NOISY), has_several_tenants), 0.0)
-    assert sum(rotation.take(100, 300, 0.0).shares.values()) == planned
+    assert sum(rotation.take(100, 300, 0.0).max_deliveries.values()) == planned
 
 
 def test_tenant_with_the_fewest_slots_goes_first(rotation, in_flight):
@@ -125,7 +127,7 @@ def test_tenant_at_its_share_waits_and_is_reported_once(rotation, in_flight):
     assert (take(rotation), rotation.turns.can_take(0.0)) == ([A], False)
     assert [rotation.pop_delayed(before) for before in (0.5, 1.0, 1.0)] == [[], MANY[:3], []]
     in_flight.slots.add(NOISY, -2)
-    assert rotation.take(9, 300, 1.0).shares == dict.fromkeys(MANY[:2], 1)
+    assert rotation.take(9, 300, 1.0).max_deliveries == dict.fromkeys(MANY[:2], 1)
 
 
 def test_full_byte_budget_delays_only_large_payloads(rotation, in_flight):
@@ -135,7 +137,7 @@ def test_full_byte_budget_delays_only_large_payloads(rotation, in_flight):
     rotation.add([A, B], 0.0)
     assert take(rotation) == [B]
     in_flight.payloads.shares.add(QUIET, -2 << 20)
-    assert rotation.take(9, 300, 0.0).shares == {A: 2}
+    assert rotation.take(9, 300, 0.0).max_deliveries == {A: 2}
 
 
 def test_overflow_spares_other_tenants(rotation):

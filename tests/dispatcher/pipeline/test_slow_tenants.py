@@ -6,8 +6,8 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.dispatcher.pipeline.turns import Turns
-from relay.domain.delivery.shares import Holder, Standing
+from relay.dispatcher.pipeline.turns import ClaimTurns
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 
 QUIET = UUID(int=0)
 SLOW = {UUID(int=number + 2): f"acct_{number // 2}" for number in range(400)}
@@ -19,7 +19,7 @@ class Scheduler:
     def __init__(self):
         self.in_flight = InFlightDeliveries(limit=512)
         self.queues, self.slots = self.in_flight.queues, self.in_flight.slots
-        self.turns = Turns(self.in_flight)
+        self.turns = ClaimTurns(self.in_flight)
         self.requests, self.sent = [], Counter()
 
     def add(self, endpoint, now, holder=None):
@@ -29,11 +29,11 @@ class Scheduler:
 
     def claim(self, now, visits=512):
         plan = self.turns.take(visits, 300, now)
-        for endpoint, count in plan.shares.items():
+        for endpoint, count in plan.max_deliveries.items():
             self.slots.add(plan.holders[endpoint], count)
             self.sent[endpoint] += count
             self.requests += [(now, plan.holders[endpoint], self.queues.acquire(endpoint, now)) for _ in range(count)]
-        return plan.shares
+        return plan.max_deliveries
 
     def respond(self, now, is_ready):
         ready = [each for each in self.requests if is_ready(each[0], each[2].endpoint)]
@@ -44,7 +44,7 @@ class Scheduler:
             self.queues.on_response(queue, now, seconds=now - started)
 
 
-@pytest.mark.parametrize("standing", [Standing.RESPONSIVE, Standing.UNTESTED])
+@pytest.mark.parametrize("standing", [EndpointStanding.RESPONSIVE, EndpointStanding.UNTESTED])
 @pytest.mark.parametrize("per_second", [10, 40, 400])
 @pytest.mark.slow
 def test_quiet_tenant_never_waits_beside_200_that_turn_slow(standing, per_second):
@@ -54,14 +54,14 @@ def test_quiet_tenant_never_waits_beside_200_that_turn_slow(standing, per_second
         arrived = list(SLOW)[: per_second * (now + 1)]
         for index, endpoint in enumerate(arrived):
             is_new = index >= per_second * now
-            scheduler.add(endpoint, now, Holder(SLOW[endpoint], standing) if is_new else None)
+            scheduler.add(endpoint, now, CapacityHolder(SLOW[endpoint], standing) if is_new else None)
             for _ in range(4 * is_new):
                 scheduler.claim(now)
                 scheduler.add(endpoint, now)
         scheduler.claim(now)
         # Each second brings another quiet tenant, which has nothing on record.
         quiet = UUID(int=1_000 + now)
-        scheduler.add(quiet, now, Holder(f"acct_quiet{now}", standing))
+        scheduler.add(quiet, now, CapacityHolder(f"acct_quiet{now}", standing))
         if not scheduler.claim(now).get(quiet):
             waits.append(now)
         scheduler.respond(now, lambda _, endpoint: endpoint not in SLOW)
@@ -74,7 +74,7 @@ def crowded():
     """A scheduler in which known slow endpoints hold all that they may, and wait for more."""
     scheduler = Scheduler()
     for endpoint, tenant in SLOW.items():
-        scheduler.add(endpoint, 0, Holder(tenant, Standing.SLOW))
+        scheduler.add(endpoint, 0, CapacityHolder(tenant, EndpointStanding.SLOW))
     while scheduler.claim(0):
         pass
     assert scheduler.slots.free() == 128
@@ -84,7 +84,7 @@ def crowded():
 def test_quick_response_lets_a_tenant_use_more_of_the_reserve_for_a_while(crowded):
     shares = []
     for now in (0, 0.5, 10):
-        crowded.add(QUIET, now, Holder("acct_quiet", Standing.RESPONSIVE))
+        crowded.add(QUIET, now, CapacityHolder("acct_quiet", EndpointStanding.RESPONSIVE))
         shares.append(crowded.claim(now)[QUIET])
         crowded.respond(now, lambda _, endpoint: endpoint == QUIET)
     assert shares == [1, 4, 1]
@@ -92,18 +92,18 @@ def test_quick_response_lets_a_tenant_use_more_of_the_reserve_for_a_while(crowde
 
 def test_waiting_slow_tenants_do_not_use_up_a_claims_visits(crowded):
     for number in range(20):
-        crowded.add(UUID(int=1_000 + number), 0, Holder(f"acct_late{number}", Standing.SLOW))
+        crowded.add(UUID(int=1_000 + number), 0, CapacityHolder(f"acct_late{number}", EndpointStanding.SLOW))
     crowded.slots.add(crowded.requests[0][1], -1)
-    crowded.add(QUIET, 0, Holder("acct_quiet", Standing.RESPONSIVE))
+    crowded.add(QUIET, 0, CapacityHolder("acct_quiet", EndpointStanding.RESPONSIVE))
     assert QUIET in crowded.claim(0, visits=8)
 
 
 def test_endpoint_stays_slow_until_it_responds_quickly():
     scheduler, standings = Scheduler(), []
     for started, seconds in ((0, 13), (100, 0.1)):
-        scheduler.add(QUIET, started, Holder("acct_quiet", Standing.RESPONSIVE))
+        scheduler.add(QUIET, started, CapacityHolder("acct_quiet", EndpointStanding.RESPONSIVE))
         scheduler.claim(started)
         scheduler.respond(started + seconds, lambda *_: True)
-        scheduler.queues.identify({QUIET: Holder("acct_quiet", Standing.RESPONSIVE)}, started + 50)
+        scheduler.queues.identify({QUIET: CapacityHolder("acct_quiet", EndpointStanding.RESPONSIVE)}, started + 50)
         standings.append(scheduler.queues.directory.get(QUIET).holder.standing)
-    assert standings == [Standing.SLOW, Standing.RESPONSIVE]
+    assert standings == [EndpointStanding.SLOW, EndpointStanding.RESPONSIVE]

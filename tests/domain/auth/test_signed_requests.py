@@ -16,8 +16,8 @@ from relay.domain.auth.signed_requests import (
     InvalidSignature,
     RequestSignature,
     derived_idempotency_key,
-    fingerprint,
     parse_signature,
+    unsigned_parts_fingerprint,
 )
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
@@ -110,7 +110,7 @@ PARTS = st.text(st.characters(codec="ascii", exclude_characters="\0"))
 
 @given(st.tuples(PARTS, PARTS, PARTS), st.tuples(PARTS, PARTS, PARTS))
 def test_fingerprint_depends_on_path_key_and_type(one: tuple[str, str, str], other: tuple[str, str, str]) -> None:
-    assert (fingerprint(*one) == fingerprint(*other)) == (one == other)
+    assert (unsigned_parts_fingerprint(*one) == unsigned_parts_fingerprint(*other)) == (one == other)
 
 
 def test_derived_key_cannot_collide_with_senders_key() -> None:

@@ -9,8 +9,8 @@ import pytest
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.pull import (
-    Lease,
     LeasedDelivery,
+    PullLease,
     acked_attempt,
     expired_attempt,
     isolate_after,
@@ -25,13 +25,13 @@ SECOND = replace(FIRST, generation_attempt=2)
 
 
 def test_a_lease_round_trips():
-    assert Lease.parse(str(FIRST.lease)) == FIRST.lease
+    assert PullLease.parse(str(FIRST.lease)) == FIRST.lease
 
 
 @pytest.mark.parametrize("text", ["", "lse_", f"{FIRST.lease}\n", "lse_" + "g" * 64])
 def test_other_text_is_not_a_lease(text):
     with pytest.raises(ValueError, match="lease"):
-        Lease.parse(text)
+        PullLease.parse(text)
 
 
 def test_an_ack_completes_even_the_last_attempt():

@@ -2,15 +2,15 @@
 
 import pytest
 
-from relay.domain.endpoints.flow import Producer, Subscriber
 from relay.domain.endpoints.operational import OperationalEvents, chat_warnings, for_own_endpoint, subscription_warnings
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 
 NOTICES = ["relay.notice"]
 
 
 def counts(event_types, **fields):
     """Count the warnings with operational events on, with them off, and in a customer."""
-    endpoint = Subscriber("a", event_types=event_types, **fields)
+    endpoint = EndpointRouting("a", event_types=event_types, **fields)
     return [len(subscription_warnings(endpoint, each)) for each in OperationalEvents]
 
 
@@ -35,7 +35,7 @@ def test_a_chat_is_warned_only_if_it_gets_every_operational_event():
 
 
 def test_an_endpoint_for_notices_does_not_receive_an_application():
-    assert not Subscriber("a", event_types=NOTICES).receives(Producer("app"))
+    assert not EndpointRouting("a", event_types=NOTICES).receives(SourceRouting("app"))
 
 
 def test_an_endpoint_for_notices_keeps_only_harmless_defaults():

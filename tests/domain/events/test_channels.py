@@ -3,7 +3,7 @@
 import pytest
 
 from relay.domain.events.channels import InvalidChannels, check_channels, split_channels
-from relay.domain.events.idempotency import fingerprint, has_same_content
+from relay.domain.events.idempotency import content_fingerprint, has_same_content
 
 
 def test_spaces_and_duplicates_do_not_count():
@@ -17,7 +17,9 @@ def test_invalid_channels(header):
 
 
 def test_channels_extend_a_fingerprint():
-    plain, one, reordered, other = (fingerprint("a", bytes(32), each) for each in ([], ["a", "b"], ["b", "a"], ["ab"]))
+    plain, one, reordered, other = (
+        content_fingerprint("a", bytes(32), each) for each in ([], ["a", "b"], ["b", "a"], ["ab"])
+    )
     assert one == reordered != other
     assert has_same_content(plain, one)
-    assert not has_same_content(plain, fingerprint("b", bytes(32)))
+    assert not has_same_content(plain, content_fingerprint("b", bytes(32)))

@@ -7,7 +7,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.events.idempotency import InvalidIdempotencyKey, fingerprint, message_key, parse_key, vendor_key
+from relay.domain.events.idempotency import (
+    InvalidIdempotencyKey,
+    content_fingerprint,
+    message_key,
+    parse_key,
+    vendor_key,
+)
 
 KEYS = st.text(st.characters(min_codepoint=0x21, max_codepoint=0x7E), min_size=1, max_size=255)
 
@@ -58,7 +64,7 @@ def test_key_may_have_255_characters() -> None:
 
 
 def _fingerprint(event_type: str, body: bytes) -> bytes:
-    return fingerprint(event_type, hashlib.sha256(body).digest())
+    return content_fingerprint(event_type, hashlib.sha256(body).digest())
 
 
 def test_fingerprint_is_stable() -> None:
@@ -73,7 +79,7 @@ def test_fingerprint_depends_on_type_and_body() -> None:
 
 def test_fingerprint_rejects_body_in_place_of_digest() -> None:
     with pytest.raises(ValueError, match="SHA-256"):
-        fingerprint("invoice.paid", b"{}")
+        content_fingerprint("invoice.paid", b"{}")
 
 
 def test_message_keys_are_distinct_and_cannot_be_sent_as_event_keys():

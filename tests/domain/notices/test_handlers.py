@@ -6,7 +6,7 @@ from uuid import UUID
 import pytest
 
 from relay.domain.auth.vendor_sources import MAX_SEEN_TYPES, SeenTypes
-from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.routing_warnings import EndpointRouting
 from relay.domain.notices.handlers import Handler, Routing, SeenType, lost_types
 
 NOW = datetime(2026, 1, 9, tzinfo=UTC)
@@ -15,7 +15,7 @@ PUSH, OPENED = "github.push", "github.issues.opened"
 
 
 def handler(*patterns, source="hub", created_at=EARLIER, removed_at=None, **settings):
-    return Handler(Subscriber("app", source, patterns, **settings), created_at, removed_at)
+    return Handler(EndpointRouting("app", source, patterns, **settings), created_at, removed_at)
 
 
 def lost(handlers, types):

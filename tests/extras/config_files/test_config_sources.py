@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from relay.domain import ids
-from relay.domain.endpoints.flow import MAX_CHECKED
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.endpoints.routing_warnings import MAX_CHECKED
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.sources.models import SourceNew
 from tests.extras.config_files.test_config import URL, apply, export, wait_until_blocked

@@ -214,7 +214,7 @@ class ConsoleHarness:
                 services=relay.api.state.deps,
                 sessions=Sessions(relay.database),
                 requests=SignedRequests(relay.database),
-                sight=partial(fetch_replication_status, relay.database),
+                read_replication_status=partial(fetch_replication_status, relay.database),
                 quorum=1,
                 statuses=EventStatuses(relay.database),
                 runtime=runtime or fast_runtime(),

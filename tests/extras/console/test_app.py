@@ -9,7 +9,7 @@ import re
 import pytest
 from starlette.responses import Response
 
-from relay.extras.console.notices import NOTICES, notice
+from relay.extras.console.flash_messages import FLASH_MESSAGES, flash_message
 from relay.extras.console.rendering import ASSETS
 from relay.extras.console.requests import PageVisit
 from relay.extras.console.security_headers import POLICY
@@ -111,11 +111,11 @@ async def test_similar_prefix_is_not_routed_to_console(browser: Browser) -> None
 
 @pytest.mark.parametrize("code", [None, "", "<script>alert(1)</script>", "nothing"])
 def test_unknown_notice_code_shows_nothing(code: str | None) -> None:
-    assert notice(code) is None
+    assert flash_message(code) is None
 
 
 def test_each_notice_is_a_sentence() -> None:
-    assert all(sentence.endswith(".") for sentence in NOTICES.values())
+    assert all(sentence.endswith(".") for sentence in FLASH_MESSAGES.values())
 
 
 async def test_root_redirects_only_browsers_to_console(browser: Browser) -> None:

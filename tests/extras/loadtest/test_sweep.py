@@ -35,12 +35,12 @@ from relay.extras.loadtest.scenarios.sweep import (
     BASELINE,
     KNOBS,
     DrainMeasurement,
-    Knob,
     StepResult,
     SweepConfiguration,
     SweepPlan,
     SweepResult,
     SweepStep,
+    SweptSetting,
     encode,
     results_for_knob,
     steps,
@@ -48,8 +48,8 @@ from relay.extras.loadtest.scenarios.sweep import (
 from tests.extras.loadtest.texts import has_line_with, numbers
 from tests.support.installation import RELAY
 
-BATCH = Knob("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 300, 600))
-POOL = Knob("pool", "`RELAY_DATABASE_POOL`", (9, 16))
+BATCH = SweptSetting("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 300, 600))
+POOL = SweptSetting("pool", "`RELAY_DATABASE_POOL`", (9, 16))
 PLAN = SweepPlan(knobs=(BATCH, POOL), events=100, rates=(500.0,), loads=((1, 1),))
 QUIET = replace(this_machine("18.6"), cores=2, busy=0.5)
 PAGE = "# Page\n\n<!-- sweep: made by a test -->\n\nold\n\n<!-- sweep: end -->\n\nmore\n"
@@ -113,7 +113,7 @@ def test_knobs_share_base_measurement() -> None:
 
 
 @pytest.mark.parametrize("knob", KNOBS, ids=lambda knob: knob.name)
-def test_knob_values_include_the_default(knob: Knob) -> None:
+def test_knob_values_include_the_default(knob: SweptSetting) -> None:
     assert knob.base in knob.configurations()
     assert getattr(knob.base, knob.name) in knob.values
 
@@ -145,7 +145,7 @@ def test_knobs_are_ordered_by_gain() -> None:
     ]
 
 
-def advice_row(sweep: SweepResult, knob: Knob) -> tuple[list[float], list[float]]:
+def advice_row(sweep: SweepResult, knob: SweptSetting) -> tuple[list[float], list[float]]:
     """Return the measurements in the knob's row of the advice table, and the value that its last cell advises."""
     (row,) = (line for line in render_section(sweep, "plots").splitlines() if line.startswith(f"| {knob.called} |"))
     measured, _, advised = row.rstrip("| ").rpartition("|")

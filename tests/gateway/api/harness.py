@@ -54,14 +54,14 @@ from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
-from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.auth.signature_reuse import SignatureReuseGuard
 from tests.support.asgi import Reply, call
 from tests.support.claiming import claim_due
 from tests.support.credentials import CredentialFactory, make_authenticator
@@ -233,7 +233,7 @@ class Harness:
     health: HealthStore
     draining: DrainFlag
     recorder: EventRecorder
-    barrier: Barrier
+    barrier: QuorumBarrier
     credentials: CredentialFactory
     authenticator: Authenticator
     activity: ActivityRecorder
@@ -271,7 +271,7 @@ class Harness:
         receipts, wakeups = ObservedReceipts(database), CountingWakeups(database)
         queue, health = Queue(database, database), HealthStore(database)
         schemas = SchemaStore(database)
-        barrier = Barrier(
+        barrier = QuorumBarrier(
             resources.barrier_database, quorum=quorum, seconds=quorum_seconds, runtime=runtime, emit=recorder
         )
         await barrier.check()
@@ -333,7 +333,7 @@ class Harness:
                 credential_turn_seconds=DEADLINE,
             ),
             ROUTERS,
-            replay_guard=ReplayGuard(SignedRequests(database)),
+            reuse_guard=SignatureReuseGuard(SignedRequests(database)),
             max_body_bytes=max_body_bytes,
             exposition=lambda accept: (f"text/plain; asked={accept!r}", b"relay_up 1\n"),
             version="1.2.3",

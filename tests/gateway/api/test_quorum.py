@@ -88,7 +88,7 @@ async def test_readiness_reports_lost_quorum(short_timeout: Harness, cluster: Cl
     cluster.freeze()
     reply = await short_timeout.get("/readyz")
     assert reply.status == 503
-    assert reply.json()["checks"]["journal"] == short_timeout.barrier.missing != "ok"
+    assert reply.json()["checks"]["journal"] == short_timeout.barrier.unavailable_reason != "ok"
     assert reply.json()["checks"]["database"] == "ok"
     assert reply.json()["durability"]["confirmed"] == 2
 

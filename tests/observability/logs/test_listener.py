@@ -135,7 +135,7 @@ def test_long_delivery_id_list_is_truncated(logger: logging.Logger, recorded: Re
 
 def test_delivery_exception_is_logged_with_its_id(logger: logging.Logger, recorded: RecordingHandler) -> None:
     bug = ZeroDivisionError()
-    log_listener(logger)(t.DeliveryMetBug(ref("billing"), DELIVERY, bug))
+    log_listener(logger)(t.DeliveryCrashed(ref("billing"), DELIVERY, bug))
     (record,) = recorded.records
     assert recorded.events() == [("ERROR", "delivery_met_bug")]
     assert (vars(record)["fields"]["delivery_id"], record.exc_info and record.exc_info[1]) == (DELIVERY, bug)
@@ -180,7 +180,7 @@ def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: Recor
         (t.LeasesLost(ref("billing"), 1), "WARNING"),
         (t.EndpointDisabled(ref("billing"), "410 Gone"), "WARNING"),
         (t.QuorumLost("no standby confirms"), "ERROR"),
-        (t.SendsFailedHere(ref("billing"), 3, "Too many open files"), "WARNING"),
+        (t.SendsFailedLocally(ref("billing"), 3, "Too many open files"), "WARNING"),
         (t.DeadLettered(None, DeadReason.NO_ROUTE), "WARNING"),
         (t.DeadLettered(ref("billing"), DeadReason.EXHAUSTED, 1, (DELIVERY,)), "WARNING"),
         (t.BreakerMoved(ref("billing"), BreakerState.OPEN, 1, 30.0), "WARNING"),
@@ -244,9 +244,9 @@ class FakeClock:
         return self.now
 
 
-def loop_blocked(loop: t.Loop = t.Loop.RECORDER) -> t.LoopHeldUp:
+def loop_blocked(loop: t.Loop = t.Loop.RECORDER) -> t.LoopRetrying:
     """Return the event for a loop that is blocked by a database outage."""
-    return t.LoopHeldUp(loop, "the database did not respond: ConnectionRefusedError", 5.0)
+    return t.LoopRetrying(loop, "the database did not respond: ConnectionRefusedError", 5.0)
 
 
 def test_blocked_loop_logs_reason_without_traceback(logger: logging.Logger, recorded: RecordingHandler) -> None:

@@ -132,7 +132,7 @@ def test_workers_and_parent_serve_same_metrics(directory: Path) -> None:
     first, second = open_slots(directory, 0, 1)
     first.listener(t.LeasesReaped(2))
     second.listener(t.LeasesReaped(3))
-    second.listener(t.PermitsAwaited(0.2))
+    second.listener(t.ConcurrencySlotAwaited(0.2))
     assert first.exposition() == second.exposition() == expose(directory)
     assert read(directory).value("relay_leases_reaped_total") == 5
     assert read(directory).value("relay_global_wait_seconds_count") == 1

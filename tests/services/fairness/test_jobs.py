@@ -9,7 +9,7 @@ import pytest
 from relay.dispatcher.maintenance.jobs import INTERVAL_SECONDS, JobRunner, job_steps
 from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.events.subject import subject_digest
-from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopRetrying
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from relay.store.erasure.payloads import ErasureSteps, ErasureStore
 from relay.store.jobs.history import KEPT, admit_job, cancel_job
@@ -83,7 +83,7 @@ async def test_stuck_job_shows_its_error_while_others_finish(harness, organizati
         await asyncio.wait([runner])
         await holder.close()
 
-    assert any(isinstance(each, LoopHeldUp) and ada in each.reason for each in emitted)
+    assert any(isinstance(each, LoopRetrying) and ada in each.reason for each in emitted)
     if paths["ada"]:
         assert (await harness.get(paths["ada"])).json()["last_error"] is None
 
@@ -98,7 +98,7 @@ async def test_failing_job_is_reported_and_backs_off_up_to_a_minute(harness):
     runner = asyncio.create_task(run_jobs(Loop.REPLAYER, kinds, fast_runtime(1), emitted.put_nowait))
     try:
         async with asyncio.timeout(DEADLINE):
-            assert [type(await emitted.get()) for _ in range(2)] == [LoopHeldUp, LoopCrashed]
+            assert [type(await emitted.get()) for _ in range(2)] == [LoopRetrying, LoopCrashed]
     finally:
         runner.cancel()
         await asyncio.wait([runner])

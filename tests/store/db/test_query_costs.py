@@ -25,7 +25,7 @@ from relay.store.db.database import _SESSION_SETTINGS, Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.db.paging import WINDOWS
 from relay.store.dead_letters.listing import DeadLetters
-from relay.store.history.listing import NEWEST, History
+from relay.store.history.listing import NEWEST, HistoryReader
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
@@ -202,7 +202,7 @@ async def test_row_cost_is_flat_with_ten_thousand_endpoints(
 async def receipt_page_blocks(session: ProfiledSession, criteria: ReceiptFilter, days: float = 0.0) -> int:
     """Return the blocks for a page of receipts that starts `days` ago."""
     before = ids.first_at(datetime.now(UTC) - timedelta(days=days)) if days else NEWEST
-    page = await History(session.harness.database).receipts(TENANT, criteria, before=before, limit=PAGE)
+    page = await HistoryReader(session.harness.database).receipts(TENANT, criteria, before=before, limit=PAGE)
     assert len(page.items) == PAGE
     return session.blocks
 
@@ -230,7 +230,7 @@ async def test_receipt_page_cost_is_flat(
 
 
 async def test_search_for_unsent_events_reads_a_few_blocks_for_each_event(deep: ProfiledSession) -> None:
-    await History(deep.harness.database).receipts(TENANT, ReceiptFilter(progress="not_sent"), limit=1_000)
+    await HistoryReader(deep.harness.database).receipts(TENANT, ReceiptFilter(progress="not_sent"), limit=1_000)
     assert deep.blocks <= 6 * sum(WINDOWS)
 
 
@@ -271,7 +271,7 @@ async def test_delivery_page_cost_is_flat(
     for session in (deep, small):
         endpoint = await session.harness.value("select id from endpoints order by id limit 1")
         session.messages.clear()
-        page = await History(session.harness.database).deliveries(TENANT, endpoint, status=status, limit=PAGE)
+        page = await HistoryReader(session.harness.database).deliveries(TENANT, endpoint, status=status, limit=PAGE)
         assert len(page.items) == PAGE
         costs.append(session.blocks)
     assert costs[0] <= MAX_RATIO * costs[1]
@@ -280,7 +280,7 @@ async def test_delivery_page_cost_is_flat(
 async def test_sent_types_cost_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
     """A source without events is the worst case, because no match ends the search early."""
     for session in (deep, small):
-        assert await History(session.harness.database).sent_types(TENANT, "silent", "", NEWEST) == []
+        assert await HistoryReader(session.harness.database).sent_types(TENANT, "silent", "", NEWEST) == []
     assert deep.blocks <= MAX_RATIO * small.blocks
 
 

@@ -24,7 +24,7 @@ from relay.store.dead_letters.redrive import (
     RedriveTransaction,
 )
 from relay.store.dead_letters.requeue import RedriveEffect
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.store.history.receipts import DeliveryView, ReceiptView
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
 from tests.store.verification import run_verification
@@ -500,7 +500,7 @@ async def test_discard_removes_dead_letter_and_closes_receipt(harness: Harness, 
     await harness.append(added)
     assert (await run_bulk(redrives, discard=True))[0] == BulkResult(3, more=False)
     assert (await run_bulk(redrives, dry_run=True))[0] == BulkResult(0, more=False)
-    history = History(harness.database)
+    history = HistoryReader(harness.database)
     assert (await history.receipts(TENANT, ReceiptFilter(open=True), limit=9)).items == ()
     closed = await history.receipts(TENANT, ReceiptFilter(open=False), limit=9)
     assert {each.id for each in closed.items} == {*receipts, added.envelope.receipt_id}

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryTransition
-from relay.store.queue.limits import UNBOUNDED, Allowance
+from relay.store.queue.limits import UNBOUNDED, ClaimAllowance
 from tests.store.fast_paths.options import undrawn_values
 from tests.store.harness import attempt, event
 
@@ -132,7 +132,7 @@ class Case(random.Random):
         return replace(new, envelope=new.envelope._replace(**chosen))
 
     def allowance(self, endpoints):
-        return Allowance(
+        return ClaimAllowance(
             busy={each: self.randint(1, 3) for each in endpoints if self.chance(0.3)},
             windows={each: self.randint(1, 5) for each in endpoints if self.chance(0.3)},
             others=self.choice([4, UNBOUNDED]),

@@ -10,7 +10,7 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import scan_page
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.filter_indexes import IndexedScan
-from relay.store.history.listing import NEWEST, OLDEST, History, receipt_scan
+from relay.store.history.listing import NEWEST, OLDEST, HistoryReader, receipt_scan
 from tests.store import bulk
 from tests.store.harness import TENANT, event, new_id, with_type
 
@@ -43,7 +43,7 @@ async def test_rare_event_behind_a_backlog_is_on_the_first_page(harness):
             (ReceiptFilter(source="unknown"), []),
             (ReceiptFilter(open=True, source="anonymous", type="charge.disputed"), []),
         ]:
-            page = await History(harness.database).receipts(scope, filters, limit=10)
+            page = await HistoryReader(harness.database).receipts(scope, filters, limit=10)
             assert ([each.id for each in page.items], page.next) == (expected, None), (scope, filters)
 
 

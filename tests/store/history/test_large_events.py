@@ -3,7 +3,7 @@
 import pytest
 
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.store.history.statuses import EventStatuses
 from tests.store.harness import TENANT
 
@@ -14,7 +14,7 @@ async def test_each_delivery_shows_its_own_generations(harness):
     await harness.sql("update receipts set redriven = true")
     await harness.sql("update deliveries set generation = case when id = $1 then 10000 else 1 end", first)
     await harness.sql("insert into past_generations select id, generate_series(0, generation - 1) from deliveries")
-    (receipt,) = (await History(harness.database).receipts(TENANT, ReceiptFilter(), limit=1)).items
+    (receipt,) = (await HistoryReader(harness.database).receipts(TENANT, ReceiptFilter(), limit=1)).items
     assert [each.delivery_id for each in receipt.past] == [*[first] * 10_000, second]
 
 

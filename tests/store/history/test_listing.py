@@ -16,7 +16,7 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db import filters
 from relay.store.db.filters import ReceiptFilter, UnknownConsumer
 from relay.store.db.paging import Page, scan_page
-from relay.store.history.listing import MAX_DELIVERIES, NEWEST, History
+from relay.store.history.listing import MAX_DELIVERIES, NEWEST, HistoryReader
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_event_id, with_type
 
 OTHER = "acct_other"
@@ -24,12 +24,12 @@ TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
 
 
 @pytest.fixture
-def history(harness: Harness) -> History:
-    return History(harness.database)
+def history(harness: Harness) -> HistoryReader:
+    return HistoryReader(harness.database)
 
 
 async def read_receipts(
-    history: History,
+    history: HistoryReader,
     criteria: ReceiptFilter,
     *,
     limit: int = 7,
@@ -102,7 +102,7 @@ async def expected(world: Harness, criteria: ReceiptFilter, tenant: str = TENANT
 
 
 async def test_paging_returns_each_receipt_once_newest_first(
-    harness: Harness, history: History, many_receipts: list[UUID]
+    harness: Harness, history: HistoryReader, many_receipts: list[UUID]
 ) -> None:
     for criteria in FILTERS:
         assert await read_receipts(history, criteria, limit=17) == await expected(harness, criteria) != [], criteria
@@ -110,7 +110,7 @@ async def test_paging_returns_each_receipt_once_newest_first(
 
 @each_filter
 async def test_paging_is_stable_during_concurrent_changes(
-    harness: Harness, history: History, many_receipts: list[UUID], wanted: ReceiptFilter
+    harness: Harness, history: HistoryReader, many_receipts: list[UUID], wanted: ReceiptFilter
 ) -> None:
     before = await expected(harness, wanted)
     endpoints = [row[0] for row in await harness.sql("select id from endpoints order by name")]
@@ -142,7 +142,7 @@ async def test_paging_is_stable_during_concurrent_changes(
     assert stable != set()
 
 
-async def test_closed_receipt_is_listed_only_as_closed(harness: Harness, history: History) -> None:
+async def test_closed_receipt_is_listed_only_as_closed(harness: Harness, history: HistoryReader) -> None:
     await harness.enqueue(2, await harness.add_endpoint())
     done = await harness.claim_one()
     await harness.record(attempt(done))
@@ -150,13 +150,13 @@ async def test_closed_receipt_is_listed_only_as_closed(harness: Harness, history
     assert done.receipt_id not in await read_receipts(history, ReceiptFilter(open=True))
 
 
-async def test_receipt_with_dead_letter_is_listed_as_open(harness: Harness, history: History) -> None:
+async def test_receipt_with_dead_letter_is_listed_as_open(harness: Harness, history: HistoryReader) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     await harness.record(attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     assert await read_receipts(history, ReceiptFilter(open=True)) == [receipt]
 
 
-async def test_filter_finds_generated_and_supplied_event_ids(harness: Harness, history: History) -> None:
+async def test_filter_finds_generated_and_supplied_event_ids(harness: Harness, history: HistoryReader) -> None:
     endpoint = await harness.add_endpoint(EndpointConfig(name="a", url="http://h/"))
     own = event(to=(endpoint,))
     twice = [with_event_id(event(to=to), "order-7") for to in ((endpoint,), ())]
@@ -171,7 +171,7 @@ async def test_filter_finds_generated_and_supplied_event_ids(harness: Harness, h
     assert await read_receipts(history, ReceiptFilter(event_id="order")) == []
 
 
-async def test_supplied_event_id_in_relays_format_is_found(harness: Harness, history: History) -> None:
+async def test_supplied_event_id_in_relays_format_is_found(harness: Harness, history: HistoryReader) -> None:
     """The sender's id has Relay's format and even refers to another receipt."""
     first = event()
     lookalike = with_event_id(event(), first.envelope.event_id)
@@ -180,7 +180,7 @@ async def test_supplied_event_id_in_relays_format_is_found(harness: Harness, his
     assert await read_receipts(history, ReceiptFilter(event_id=first.envelope.event_id), limit=1) == both
 
 
-async def test_since_is_inclusive_and_until_is_exclusive(harness: Harness, history: History) -> None:
+async def test_since_is_inclusive_and_until_is_exclusive(harness: Harness, history: HistoryReader) -> None:
     moments = [1_700_000_000_000 + step for step in (-1, 0, 1, 2)]
     receipts = [new_id(unix_ms=timestamp) for timestamp in moments]
     await harness.append(*(event(receipt=receipt) for receipt in receipts))
@@ -201,7 +201,7 @@ async def test_reused_name_matches_live_and_all_removed_endpoints(harness: Harne
         assert await filters.endpoints_named(connection, TENANT, "ledger") == endpoints[::-1]
 
 
-async def test_removed_endpoints_name_still_finds_its_receipts(harness: Harness, history: History) -> None:
+async def test_removed_endpoints_name_still_finds_its_receipts(harness: Harness, history: HistoryReader) -> None:
     config = EndpointConfig(name="ledger", url="http://h/")
     old = await harness.add_endpoint(config)
     before = await harness.enqueue(2, old)
@@ -210,14 +210,14 @@ async def test_removed_endpoints_name_still_finds_its_receipts(harness: Harness,
     assert await read_receipts(history, ReceiptFilter(consumer="ledger"), limit=1) == sorted(before + after)[::-1]
 
 
-async def test_unknown_endpoint_name_is_rejected(harness: Harness, history: History) -> None:
+async def test_unknown_endpoint_name_is_rejected(harness: Harness, history: HistoryReader) -> None:
     await harness.add_tenant(OTHER, 1)
     await harness.add_endpoint(EndpointConfig(name="theirs", url="http://h/"), tenant=OTHER)
     with pytest.raises(UnknownConsumer, match="theirs"):
         await history.receipts(TENANT, ReceiptFilter(consumer="theirs"), limit=5)
 
 
-async def test_list_excludes_other_tenants(harness: Harness, history: History, many_receipts: list[UUID]) -> None:
+async def test_list_excludes_other_tenants(harness: Harness, history: HistoryReader, many_receipts: list[UUID]) -> None:
     await harness.add_tenant(OTHER, 1)
     config = EndpointConfig(name="a", url="http://h/")
     endpoints = [await harness.add_endpoint(replace(config, name=name), tenant=OTHER) for name in ("a", "b")]
@@ -236,7 +236,7 @@ async def test_list_excludes_other_tenants(harness: Harness, history: History, m
         assert set(mine) <= theirs, criteria
 
 
-async def test_receipts_sharing_key_range_are_listed_once(harness: Harness, history: History) -> None:
+async def test_receipts_sharing_key_range_are_listed_once(harness: Harness, history: HistoryReader) -> None:
     endpoint = await harness.add_endpoint(EndpointConfig(name="a", url="http://h/"))
     first = new_id()
     pair = [first, ids.delivery_id(first, b"\x80\x00\x00\x00")]
@@ -253,7 +253,7 @@ async def test_receipts_sharing_key_range_are_listed_once(harness: Harness, hist
         assert await read_receipts(history, criteria, limit=1) == newest_first
 
 
-async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, history: History) -> None:
+async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, history: HistoryReader) -> None:
     endpoints = await harness.add_endpoints(MAX_DELIVERIES + 5)
     (receipt,) = await harness.enqueue(1, *endpoints)
     (listed,) = (await history.receipts(TENANT, ReceiptFilter(), limit=10)).items
@@ -265,7 +265,7 @@ async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, h
 
 
 async def test_listed_receipt_matches_detail_view(
-    harness: Harness, history: History, many_receipts: list[UUID]
+    harness: Harness, history: HistoryReader, many_receipts: list[UUID]
 ) -> None:
     page = await history.receipts(TENANT, ReceiptFilter(), limit=20)
     assert list(page.items) == [
@@ -291,7 +291,7 @@ async def test_scan_limit_returns_short_page_with_cursor() -> None:
     assert page == Page((0,), None)
 
 
-async def test_last_page_has_no_cursor(harness: Harness, history: History) -> None:
+async def test_last_page_has_no_cursor(harness: Harness, history: HistoryReader) -> None:
     await harness.enqueue(10, await harness.add_endpoint())
     first = await history.receipts(TENANT, ReceiptFilter(), limit=5)
     assert first.next == first.items[-1].id
@@ -299,7 +299,7 @@ async def test_last_page_has_no_cursor(harness: Harness, history: History) -> No
 
 
 async def read_deliveries(
-    history: History,
+    history: HistoryReader,
     endpoint: UUID,
     status: DeliveryStatus | None,
     between: Callable[[], Awaitable[None]] | None = None,
@@ -338,7 +338,7 @@ async def progress(world: Harness, number: int) -> None:
 
 @pytest.mark.parametrize("status", STATUSES)
 async def test_delivery_paging_is_stable_during_concurrent_changes(
-    harness: Harness, history: History, status: DeliveryStatus | None
+    harness: Harness, history: HistoryReader, status: DeliveryStatus | None
 ) -> None:
     """The sort key is immutable, so pages neither repeat nor skip rows."""
     endpoint, other = await harness.add_endpoints(2)
@@ -366,7 +366,7 @@ async def test_delivery_paging_is_stable_during_concurrent_changes(
     assert stable != set()
 
 
-async def test_delivery_list_excludes_other_tenants(harness: Harness, history: History) -> None:
+async def test_delivery_list_excludes_other_tenants(harness: Harness, history: HistoryReader) -> None:
     await harness.add_tenant(OTHER, 1)
     endpoint = await harness.add_endpoint(tenant=OTHER)
     await harness.append(event(to=(endpoint,), tenant=OTHER, partition=1))
@@ -374,7 +374,7 @@ async def test_delivery_list_excludes_other_tenants(harness: Harness, history: H
     assert len((await history.deliveries(OTHER, endpoint, limit=10)).items) == 1
 
 
-async def test_void_deliveries_are_not_listed(harness: Harness, history: History) -> None:
+async def test_void_deliveries_are_not_listed(harness: Harness, history: HistoryReader) -> None:
     endpoint = await harness.add_endpoint()
     await harness.enqueue(1, endpoint)
     await harness.sql("update deliveries set status = 'void'")

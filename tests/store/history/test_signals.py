@@ -15,7 +15,7 @@ from relay.domain.telemetry.signals import SignalVerdict
 from relay.store.db.database import Database
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.history.signals import SignalStore
-from relay.store.history.workload import MAX_ACCEPTED, MAX_CONSUMERS, BlockedEndpoints, EndpointRef
+from relay.store.history.workload import MAX_ACCEPTED, MAX_CONSUMERS, BlockedEndpoints, WorkloadEndpoint
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
@@ -300,13 +300,13 @@ async def test_blocked_endpoints_are_grouped_by_reason(harness: Harness, store: 
     await harness.sql("update deliveries set due_at = now() - interval '90 seconds' where endpoint_id = $1", late)
     read = await store.read(TENANT)
     assert read.queues.gates == {
-        "breaker": BlockedEndpoints(1, [EndpointRef("broken", broken, TENANT, "default")]),
-        "paused": BlockedEndpoints(1, [EndpointRef("paused", paused, TENANT, "default")]),
-        "disabled": BlockedEndpoints(1, [EndpointRef("disabled", disabled, TENANT, "default")]),
+        "breaker": BlockedEndpoints(1, [WorkloadEndpoint("broken", broken, TENANT, "default")]),
+        "paused": BlockedEndpoints(1, [WorkloadEndpoint("paused", paused, TENANT, "default")]),
+        "disabled": BlockedEndpoints(1, [WorkloadEndpoint("disabled", disabled, TENANT, "default")]),
     }
     assert (read.queues.open_breakers, read.queues.with_open_breaker) == (
         1,
-        [EndpointRef("broken", broken, TENANT, "default")],
+        [WorkloadEndpoint("broken", broken, TENANT, "default")],
     )
     assert 90 <= read.queues.late_seconds < 150
     assert read.depth.pending == 4, healthy

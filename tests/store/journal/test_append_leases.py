@@ -9,7 +9,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
 from relay.store.journal.append import Journal
 from relay.store.queue.claims import LeaseOffer, LeaseRequest
-from relay.store.queue.limits import FULL_ALLOWANCE, Allowance
+from relay.store.queue.limits import FULL_ALLOWANCE, ClaimAllowance
 from tests.store.harness import UNLIMITED, Harness, event, idempotency_key, new_id
 from tests.support.installation import eventually
 
@@ -60,7 +60,7 @@ async def test_leases_spend_rate_limit_tokens(harness):
 
 async def test_full_endpoint_gets_no_lease(harness):
     (endpoint,) = await harness.add_endpoints(1, max_in_flight=2)
-    assert await append(harness, event(to=[endpoint]), allowance=Allowance(busy={endpoint: 2})) == []
+    assert await append(harness, event(to=[endpoint]), allowance=ClaimAllowance(busy={endpoint: 2})) == []
 
 
 async def test_event_that_needs_a_quorum_gets_no_lease(harness):

@@ -17,7 +17,7 @@ from relay.store.db.errors import StoreBusy
 from relay.store.db.filters import ReceiptFilter
 from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.redrive import RedriveStore, RedriveTransaction
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import ExpiredDeadLetters, PruneResult, Retention
 from relay.store.queue.acks import AckRequest, AckStore
@@ -477,7 +477,7 @@ async def test_partitions_are_found_by_bounds_not_name(harness: Harness, retenti
 
 async def listed_receipts(world: Harness) -> list[UUID]:
     """Return all receipt ids, in the order of the history list."""
-    page = await History(world.database).receipts(TENANT, ReceiptFilter(), limit=100)
+    page = await HistoryReader(world.database).receipts(TENANT, ReceiptFilter(), limit=100)
     return [each.id for each in page.items]
 
 

@@ -13,7 +13,7 @@ from relay.domain.delivery.outcome import DeferralReason, OutcomeClass
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from tests.store import bulk
 from tests.store.harness import UNLIMITED, Harness, count_by_endpoint, new_id
 
@@ -29,7 +29,7 @@ async def pending(world: Harness, *endpoints: UUID) -> list[UUID]:
 async def claim_announced(world: Harness, announced: list[UUID], *, batch: int = 100, busy=None) -> SimpleNamespace:
     due = await world.queue.scans.locate(announced)
     claim = await world.queue.claims.claim(
-        list(due), batch=batch, token=new_id(), lease_seconds=60.0, allowance=Allowance(busy=busy or {})
+        list(due), batch=batch, token=new_id(), lease_seconds=60.0, allowance=ClaimAllowance(busy=busy or {})
     )
     return SimpleNamespace(deliveries=claim.deliveries, left_over=claim.left_over(due))
 

@@ -8,7 +8,7 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery.shares import Standing
+from relay.domain.delivery.shares import EndpointStanding
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -103,7 +103,9 @@ async def test_suspect_endpoint_has_one_ready_delivery(harness: Harness, leader:
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(3, endpoint)
     await harness.sql("update endpoint_state set answered_at = null")
-    assert [(each.holder.standing, len(each.rows)) for each in (await scan(leader)).queues] == [(Standing.UNTESTED, 1)]
+    assert [(each.holder.standing, len(each.rows)) for each in (await scan(leader)).queues] == [
+        (EndpointStanding.UNTESTED, 1)
+    ]
 
 
 async def test_named_endpoints_are_read_without_the_others(harness: Harness, leader: PublisherSession) -> None:

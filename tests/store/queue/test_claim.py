@@ -16,7 +16,7 @@ from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.store.db.database import CommitMode, Database
 from relay.store.queue.claims import Claim
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, count_by_endpoint, event, new_id
@@ -285,7 +285,7 @@ async def test_each_endpoint_yields_its_share(harness: Harness, is_one_blocked: 
     await harness.enqueue(5, *endpoints)
     if is_one_blocked:
         await harness.sql("update endpoints set status = 'paused' where id = $1", endpoints[-1])
-    allowance = Allowance(shares=dict(zip(endpoints, [4, 0, 1, 2], strict=True)))
+    allowance = ClaimAllowance(shares=dict(zip(endpoints, [4, 0, 1, 2], strict=True)))
     claim = await harness.queue.claims.claim(endpoints, batch=7, token=new_id(), lease_seconds=60, allowance=allowance)
     counts = count_by_endpoint(claim.deliveries)
     assert [counts.get(each, 0) for each in endpoints] == [4, 0, 1, 0 if is_one_blocked else 2]

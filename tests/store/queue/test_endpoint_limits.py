@@ -21,7 +21,7 @@ from relay.store.db.database import Database
 from relay.store.endpoints.destinations import Destinations
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.limits import UNBOUNDED, Allowance, QueueLimits
+from relay.store.queue.limits import UNBOUNDED, ClaimAllowance, QueueLimits
 from relay.store.queue.outcomes import BreakerTransition
 from tests.store.harness import (
     GONE,
@@ -430,7 +430,7 @@ async def test_suspect_endpoints_get_one_delivery_each(harness: Harness) -> None
 
 async def test_concurrency_window_limits_claim(harness: Harness) -> None:
     windowed, other = [await add_endpoint_with_backlog(harness, backlog=10) for _ in range(2)]
-    allowance = Allowance(busy={windowed: 2}, windows={windowed: 5}, others=4)
+    allowance = ClaimAllowance(busy={windowed: 2}, windows={windowed: 5}, others=4)
     claim = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60.0, allowance=allowance)
     assert count_by_endpoint(claim.deliveries) == {windowed: 3, other: 4}
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from tests.store import bulk
 from tests.store.harness import UNLIMITED, new_id
 from tests.support.claiming import claim_due
@@ -25,6 +25,6 @@ async def test_untested_endpoint(harness, is_stuck, is_adaptive, failures, secon
         failures,
         seconds_since_hold,
     )
-    allowance = Allowance(stuck=[endpoint] * is_stuck)
+    allowance = ClaimAllowance(stuck=[endpoint] * is_stuck)
     claim = await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60.0, allowance=allowance)
     assert (len(claim.deliveries), endpoint in claim.starts_from_demand) == (expected, expected > 1)

@@ -15,7 +15,7 @@ from relay.store.db.calls import Connection
 from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import QuorumNotConfigured
 from relay.store.replication import barrier as module
-from relay.store.replication.barrier import APPLICATION_NAME, Barrier, commit_barrier
+from relay.store.replication.barrier import APPLICATION_NAME, QuorumBarrier, commit_barrier
 from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
 from tests.store.timeouts import DEADLINE, AdjustableBarrier
 from tests.support.installation import eventually
@@ -91,14 +91,14 @@ async def test_caller_arriving_during_barrier_waits_for_next_one(
     checks: list[asyncio.Future[ReplicationStatus]] = []
     called = asyncio.Event()
 
-    async def check_standbys(_: Barrier, *, probing: bool) -> ReplicationStatus:
+    async def check_standbys(_: QuorumBarrier, *, probing: bool) -> ReplicationStatus:
         del probing
         checks.append(asyncio.get_running_loop().create_future())
         called.set()
         return await checks[-1]
 
-    monkeypatch.setattr(Barrier, "_check_standbys", check_standbys)
-    barrier = Barrier(database, quorum=2, seconds=30.0, runtime=real_runtime(), emit=recorder)
+    monkeypatch.setattr(QuorumBarrier, "_check_standbys", check_standbys)
+    barrier = QuorumBarrier(database, quorum=2, seconds=30.0, runtime=real_runtime(), emit=recorder)
     async with barrier.running():
         first = asyncio.create_task(barrier.confirmed())
         await called.wait()
@@ -166,7 +166,7 @@ async def test_outage_and_recovery_are_reported_once(
         await recorder.until(lambda: recorder.of_type(QuorumRegained) != [])
         assert await barrier.confirmed()
     assert len(recorder.of_type(QuorumLost)) == 1
-    assert barrier.missing is None
+    assert barrier.unavailable_reason is None
 
 
 async def test_long_outage_leaves_one_connection_waiting(

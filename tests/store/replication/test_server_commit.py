@@ -7,7 +7,7 @@ import pytest
 from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import CommitUnconfirmed
 from relay.store.maintenance.health import HealthStore
-from relay.store.replication.barrier import APPLICATION_NAME, Barrier
+from relay.store.replication.barrier import APPLICATION_NAME, QuorumBarrier
 from tests.support.installation import eventually
 from tests.support.runtime import real_runtime
 
@@ -29,7 +29,7 @@ async def cancel_a_wait(cluster):
 
 async def test_only_the_standbys_of_the_same_server_confirm(cluster, pool):
     epoch = (await HealthStore(pool).commit_settings()).epoch
-    barrier = Barrier(pool, quorum=1, seconds=DEADLINE, runtime=real_runtime(), emit=lambda _: None)
+    barrier = QuorumBarrier(pool, quorum=1, seconds=DEADLINE, runtime=real_runtime(), emit=lambda _: None)
     async with barrier.running():
         assert not await barrier.confirmed(epoch - 1)
         cluster.freeze()

@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 from relay.domain import ids
 from relay.store.db.filters import ReceiptFilter
-from relay.store.search.events import EventSearch, Position, SearchLimits
+from relay.store.search.events import EventSearch, SearchLimits, SearchPosition
 from relay.store.search.index import WordIndex
 from relay.store.search.matcher import Query
 from tests.store.harness import TENANT, event
@@ -62,9 +62,9 @@ async def build_index(harness, block_events=4, now=LATER):
 
 async def each_page(harness, text, tenant=TENANT, *, limits=SMALL, limit=50, receipt=None, **filters):
     search, query = EventSearch(harness.database, limits), Query(tenant, text, ReceiptFilter(**filters), receipt)
-    position = Position()
+    position = SearchPosition()
     while position is not None:
-        page = await search.page(query, Position.from_bytes(position.to_bytes()), limit=limit, deliveries=0)
+        page = await search.page(query, SearchPosition.from_bytes(position.to_bytes()), limit=limit, deliveries=0)
         position = page.next
         yield [each.event_id for each, _ in page.items]
 

@@ -7,14 +7,14 @@ import pytest
 from relay.domain.auth.secret import Secret
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.search.cursors import SearchCursors
-from relay.store.search.events import Position
-from relay.store.search.matcher import Pass
+from relay.store.search.events import SearchPosition
+from relay.store.search.matcher import SearchPass
 from relay.web.paging import CursorCodec, Paginator
 from tests.store.search.support import receipt_at
 
 KEY = new_key()
 CURSORS = SearchCursors(Vault([KEY]))
-AT_BLOCK = Position(receipt_at(1), Pass.WORDS, receipt_at(2))
+AT_BLOCK = SearchPosition(receipt_at(1), SearchPass.WORDS, receipt_at(2))
 
 
 def test_position_is_hidden_and_survives_a_new_key():
@@ -31,8 +31,8 @@ def test_encrypted_position_fits_a_cursor():
 
 def test_first_pass_has_the_released_format():
     receipt = receipt_at(1)
-    assert CURSORS.write(Position(receipt)) == receipt.bytes
-    assert CURSORS.read(receipt.bytes) == Position(receipt)
+    assert CURSORS.write(SearchPosition(receipt)) == receipt.bytes
+    assert CURSORS.read(receipt.bytes) == SearchPosition(receipt)
 
 
 def test_other_bytes_are_rejected():

@@ -14,9 +14,9 @@ from relay.domain.events.subject import subject_digest
 from relay.domain.search.words import INDEXED_BYTES
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.store.journal.payload_memory import LARGE_BYTES, turn
-from relay.store.search.events import EventSearch, Position, SearchLimits
+from relay.store.search.events import EventSearch, SearchLimits, SearchPosition
 from relay.store.search.matcher import Query
 from relay.web.outages import outage_problem
 from tests.store.harness import TENANT
@@ -184,7 +184,7 @@ async def test_search_that_waits_for_memory_delays_no_other(harness):
     search = EventSearch(harness.database)
 
     async def look(tenant):
-        page = await search.page(Query(tenant, "paid", ReceiptFilter()), Position(), limit=5, deliveries=0)
+        page = await search.page(Query(tenant, "paid", ReceiptFilter()), SearchPosition(), limit=5, deliveries=0)
         return [each.event_id for each, _ in page.items]
 
     async with asyncio.TaskGroup() as tasks, turn(TENANT, 1 << 50):
@@ -213,7 +213,7 @@ async def test_event_that_is_erased_during_a_search_is_not_returned(harness):
 async def test_search_that_gets_no_turn_is_rejected_as_overloaded(harness):
     search = EventSearch(harness.database, SearchLimits(wait_seconds=0))
     query = Query(TENANT, "absent", ReceiptFilter())
-    both = (search.page(query, Position(), limit=1, deliveries=0) for _ in range(2))
+    both = (search.page(query, SearchPosition(), limit=1, deliveries=0) for _ in range(2))
     first, second = await asyncio.gather(*both, return_exceptions=True)
     assert first.next is None
     assert outage_problem(second).code == "overloaded"
@@ -232,7 +232,7 @@ async def test_many_searches_leave_a_connection_free_and_let_another_tenant_pass
     search, finished = EventSearch(pool, SMALL), []
 
     async def look(tenant):
-        await search.page(Query(tenant, "absent", ReceiptFilter()), Position(), limit=5, deliveries=0)
+        await search.page(Query(tenant, "absent", ReceiptFilter()), SearchPosition(), limit=5, deliveries=0)
         finished.append(tenant)
 
     try:
@@ -241,7 +241,7 @@ async def test_many_searches_leave_a_connection_free_and_let_another_tenant_pass
             searches = [tasks.create_task(look(noisy)) for _ in range(8)]
             await harness.until_blocked(searches[0])
             await store(harness, event_at(5, tenant=quiet))
-            assert len((await History(pool).receipts(quiet, ReceiptFilter(), limit=5)).items) == 1
+            assert len((await HistoryReader(pool).receipts(quiet, ReceiptFilter(), limit=5)).items) == 1
             tasks.create_task(look(quiet))
     finally:
         await pool.close()

@@ -40,7 +40,7 @@ def record_pulled(endpoint, item):
 
 def read_broker(world, endpoint):
     if endpoint.is_seen_late:
-        for headers, body in world.queues[endpoint].read_new():
+        for headers, body in world.queues[endpoint].validate_new():
             record_response(_record(endpoint, headers, body))
 
 

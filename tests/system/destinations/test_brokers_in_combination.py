@@ -18,7 +18,7 @@ class KafkaTopic:
         self._server, self._topic, self._offset = server, server.create_topic(), 0
         self.fields = {"url": server.url(self._topic)}
 
-    def read_new(self):
+    def validate_new(self):
         records = self._server.read(self._topic)[self._offset :]
         self._offset += len(records)
         return [(each.attributes, each.body) for each in records]
@@ -29,7 +29,7 @@ class RabbitMqQueue:
         self._server, self._queue = server, server.create_queue()
         self.fields = {"url": server.url(self._queue), "login": LOGIN}
 
-    def read_new(self):
+    def validate_new(self):
         return [
             ({name.lower(): value for name, value in properties.headers.items()}, body)
             for properties, body in self._server.read(self._queue)

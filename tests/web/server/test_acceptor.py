@@ -13,7 +13,7 @@ import pytest
 
 from relay.process.sockets import listen
 from relay.settings import BindAddress
-from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionAccount
+from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionMemoryAccount
 from relay.web.server.acceptor import Acceptor
 
 TIMEOUT_SECONDS = 20.0
@@ -94,7 +94,7 @@ async def test_accept_retries_after_running_out_of_descriptors(listener: socket.
     exhausted = ExhaustedSocket(listener)
     connections, shed = anonymous(), []
     for age in ("old", "new"):
-        ConnectionAccount(connections, partial(shed.append, age), is_tls=False)
+        ConnectionMemoryAccount(connections, partial(shed.append, age), is_tls=False)
     acceptor = Acceptor(exhausted, partial(NamedProtocol, "a"), connections, None, 1.0, pause_seconds=0.01)
     assert await accepting_worker(listener.getsockname()) == b"a"
     assert exhausted.accept_calls == 2

@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionAccount, mark_authenticated
+from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionMemoryAccount, mark_authenticated
 from relay.web.server.connection import ConnectionTimeouts
 from relay.web.server.tls import TlsConfig
 from tests.support.certificates import issue
@@ -154,7 +154,7 @@ async def test_unfinished_tls_handshake_is_shed(tmp_path, limits, hello):
 
 async def test_only_anonymous_connections_share_one_turn():
     order, connections = [], AnonymousConnections(AnonymousLimits())
-    accounts = [ConnectionAccount(connections, pytest.fail, is_tls=False) for _ in range(4)]
+    accounts = [ConnectionMemoryAccount(connections, pytest.fail, is_tls=False) for _ in range(4)]
     accounts[3].authenticate()
     for number, account in enumerate(accounts):
         account.take_turn(partial(order.append, number))
@@ -167,14 +167,14 @@ async def test_only_anonymous_connections_share_one_turn():
 async def test_closing_tls_connections_count_as_full():
     shed, connections = [], AnonymousConnections(AnonymousLimits(memory=1024 * KIB))
     for number in range(2):
-        ConnectionAccount(connections, partial(shed.append, number), is_tls=True).begin_closing()
+        ConnectionMemoryAccount(connections, partial(shed.append, number), is_tls=True).begin_closing()
     assert shed == [0]
 
 
 async def test_closed_connections_free_their_share():
     shed, connections = [], AnonymousConnections(AnonymousLimits(1, 100))
     for number in range(3):
-        account = ConnectionAccount(connections, partial(shed.append, number), is_tls=False)
+        account = ConnectionMemoryAccount(connections, partial(shed.append, number), is_tls=False)
         account.add(100)
         account.close()
         account.add(100)

@@ -1,7 +1,6 @@
 """Warn about subscriptions that get nothing, and about endpoints that copy a vendor's secret.
 
-A tenant's "flow" is its sources and endpoints, which are checked against each other. Operational events are those that
-Relay itself sends, and a tenant can have them turned off.
+Operational events are those that Relay itself sends, and a tenant can have them turned off.
 """
 
 from __future__ import annotations
@@ -14,14 +13,14 @@ from relay.admin.doctor.api import ApiReader, CheckedTenant
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, Subject, failure, skipped, warning
 from relay.app.installation import one_line
-from relay.domain.endpoints.flow import Flow, Subscriber, link_warnings
 from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
-from relay.domain.vendors.setup import read_subscriber
+from relay.domain.endpoints.routing_warnings import EndpointRouting, TenantRouting, link_warnings
+from relay.domain.vendors.setup import read_endpoint_routing
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault
-from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.secret_copies import SecretCopies
+from relay.store.endpoints.tenant_routing import TenantRoutingReader
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown
@@ -34,14 +33,14 @@ _COMPARE_SECONDS = 5.0
 
 async def diagnose_flows(database: Database) -> Findings:
     """Check the sources and endpoints of the tenants other than customers."""
-    reader = FlowReader(database)
+    reader = TenantRoutingReader(database)
     findings: list[Finding] = []
     try:
         tenants = await reader.top_level_tenants(_MAX_TENANTS + 1)
         events = await reader.operational_events([tenant for tenant, _ in tenants])
         for tenant, is_organization in tenants[:_MAX_TENANTS]:
-            flow = await reader.flow(tenant, is_organization=is_organization)
-            findings += _flow_findings(tenant, flow, events.get(tenant, OperationalEvents.ON))
+            routing = await reader.read(tenant, is_organization=is_organization)
+            findings += _routing_findings(tenant, routing, events.get(tenant, OperationalEvents.ON))
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []
@@ -86,12 +85,12 @@ def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
     """Report the endpoints' warnings that no source repeats, such as the one about a deleted source."""
     findings = []
     for endpoint in endpoints:
-        texts = [text for text in _possible_warnings(read_subscriber(endpoint)) if text in endpoint["warnings"]]
+        texts = [text for text in _possible_warnings(read_endpoint_routing(endpoint)) if text in endpoint["warnings"]]
         findings += [_finding(endpoint["tenant"], f"{endpoint['name']}: {text}") for text in texts]
     return _shortened(findings)
 
 
-def _possible_warnings(endpoint: Subscriber) -> list[str]:
+def _possible_warnings(endpoint: EndpointRouting) -> list[str]:
     """Return each such warning that the endpoint could have, whatever its tenant's settings are."""
     about_deleted_source = link_warnings(endpoint, None)
     about_subscription = []
@@ -100,15 +99,15 @@ def _possible_warnings(endpoint: Subscriber) -> list[str]:
     return [*about_deleted_source, *dict.fromkeys(about_subscription)]
 
 
-def _flow_findings(tenant: str, flow: Flow, events: OperationalEvents) -> Iterator[Finding]:
-    for name, warnings in flow.warnings_by_source().items():
-        if name in flow.sources:
+def _routing_findings(tenant: str, routing: TenantRouting, events: OperationalEvents) -> Iterator[Finding]:
+    for name, warnings in routing.warnings_by_source().items():
+        if name in routing.sources:
             yield from _source_findings(tenant, name, warnings)
         else:
             yield from (_finding(tenant, text) for text in warnings)
-    for name, endpoint in flow.endpoints.items():
+    for name, endpoint in routing.endpoints.items():
         yield from (_finding(tenant, f"{name}: {text}") for text in subscription_warnings(endpoint, events))
-    if flow.sources and not flow.is_complete:
+    if routing.sources and not routing.is_complete:
         yield skipped(_CHECK, f"{tenant} has too many sources or endpoints to check that each source is received.")
 
 

@@ -20,7 +20,7 @@ from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.database import Database
 from relay.store.history.statuses import EventStatuses
 from relay.store.replication.quorum import fetch_replication_status
-from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.lazy_app import LazyApp
 from relay.web.middleware import mount, route_by_prefix
 
@@ -50,11 +50,11 @@ def create_apis(
 
     `replay_pool` records signed requests, so that they cannot be replayed.
     """
-    guard = ReplayGuard(SignedRequests(replay_pool))
+    guard = SignatureReuseGuard(SignedRequests(replay_pool))
     api = create_api(
         deps,
         ROUTERS,
-        replay_guard=guard,
+        reuse_guard=guard,
         max_body_bytes=API_BODY_BYTES,
         exposition=metrics.exposition,
         version=__version__,
@@ -81,7 +81,7 @@ def _console_deps(
         services=deps,
         sessions=Sessions(api_pool),
         requests=SignedRequests(api_pool),
-        sight=partial(fetch_replication_status, checks_pool),
+        read_replication_status=partial(fetch_replication_status, checks_pool),
         quorum=settings.journal_quorum,
         statuses=EventStatuses(api_pool),
         runtime=deps.runtime,

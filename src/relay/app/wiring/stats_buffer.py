@@ -26,7 +26,7 @@ from relay.domain.telemetry.events import (
     DeliveriesAcked,
     Listener,
     Loop,
-    LoopHeldUp,
+    LoopRetrying,
     LoopSucceeded,
     TelemetryEvent,
 )
@@ -149,4 +149,4 @@ async def flushing_stats(stats: StatsBuffer, runtime: Runtime, emit: Listener) -
             async with asyncio.timeout(FINAL_FLUSH_SECONDS):
                 await stats.flush()
         except (StoreUnavailable, TimeoutError) as error:
-            emit(LoopHeldUp(Loop.TALLY, f"Could not save the remaining statistics at shutdown: {error}", 0.0))
+            emit(LoopRetrying(Loop.TALLY, f"Could not save the remaining statistics at shutdown: {error}", 0.0))

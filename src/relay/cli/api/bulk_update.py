@@ -22,8 +22,8 @@ from relay.cli.input.endpoint_edit import EndpointEdit
 from relay.cli.output.uids import customer_label
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ALL_TENANTS
-from relay.domain.endpoints.flow import Producer, Subscriber
-from relay.domain.endpoints.pinning import can_pin
+from relay.domain.endpoints.default_channels import can_have_channels
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 from relay.domain.endpoints.selection import Condition, is_same, matches
 from relay.domain.events.routing import ALL
 
@@ -95,13 +95,13 @@ class BulkUpdate:
                 return
             query["cursor"] = page["next_cursor"]
 
-    def can_pin(self, endpoint: EndpointShown) -> bool:
-        """Return whether the endpoint can be "pinned", which means giving it `channels`.
+    def can_have_channels(self, endpoint: EndpointShown) -> bool:
+        """Return whether the endpoint can be given `channels`.
 
         Vendors' and Relay's own events have no channel, so an endpoint that wants only those would get nothing. The
-        routing rules call an endpoint a `Subscriber`, and a source a `Producer`.
+        routing rules call an endpoint an `EndpointRouting`, and a source a `SourceRouting`.
         """
-        subscriber = Subscriber(
+        subscriber = EndpointRouting(
             endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
         )
         wants_everything = subscriber.event_types == [ALL] and subscriber.source is None and subscriber.filter is None
@@ -114,11 +114,11 @@ class BulkUpdate:
             if self._is_deleted(endpoint["tenant"]):
                 return True  # The update reports it as skipped.
             raise
-        producers = []
+        source_routings = []
         for source in sources:
             type_prefix = source.get("type_prefix") or source.get("provider")
-            producers.append(Producer(source["name"], type_prefix))
-        return can_pin(subscriber, producers)
+            source_routings.append(SourceRouting(source["name"], type_prefix))
+        return can_have_channels(subscriber, source_routings)
 
     def changed_fields(self, endpoint: EndpointShown) -> list[str]:
         """Return the fields in which the endpoint differs from the requested values."""

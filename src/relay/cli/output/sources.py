@@ -18,7 +18,7 @@ from relay.cli.output.summaries import default_fields, show_summary
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.endpoints.error_labels import error_label
-from relay.domain.endpoints.flow import HEARTBEAT_PREFIX
+from relay.domain.endpoints.routing_warnings import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Setup
 

@@ -202,7 +202,7 @@ def _render_stages(receipt: ReceiptDetail, width: int) -> Iterator[Text]:
     """Render the event's four stages (B1 to B4), side by side if they fit."""
     texts = []
     for stage in stages(receipt):
-        symbol, style = _STAGE_SYMBOLS[stage.passage]
+        symbol, style = _STAGE_SYMBOLS[stage.status]
         texts.append(_StageText(f"{stage.code} {stage.name}", f"{symbol} {stage.summary}", style))
     column_width = width // len(texts)
     longest = max(max(len(text.name), len(text.summary)) for text in texts)

@@ -7,7 +7,7 @@ At most `MAX_ANNOUNCED` deliveries are tracked. Tenants share this limit by the 
 tenant's endpoints take turns.
 
 The publisher scans endpoints in id order, one page at a time. A "round" is one pass over all pages. Usage is charged to
-a `Holder`: one tenant's endpoints of one `Standing` (responsive, slow, untested or failing).
+a `CapacityHolder`: one tenant's endpoints of one `EndpointStanding` (responsive, slow, untested or failing).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from uuid import UUID
 
 from relay.broker import MAX_IDS_PER_MESSAGE
-from relay.domain.delivery.shares import Holder, Shares, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding, Shares
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
 from relay.store.queue.scans import FIRST_ENDPOINT
 
@@ -32,7 +32,7 @@ This bounds the size of the Redis stream and its pending list, so neither needs 
 class _AnnouncedQueue:
     # An opaque value that changes each time the endpoint becomes blocked.
     block_marker: str | None
-    holder: Holder
+    holder: CapacityHolder
     # When each delivery was published.
     rows: Mapping[ReadyDelivery, float] = field(default_factory=dict)
 
@@ -46,8 +46,8 @@ class AnnouncementTracker:
         # A tenant with fewer than `few` ids may also use the part of the limit that is kept in reserve.
         self._shares = Shares(limit, few=max(1, limit // 100))
         # The holders, or whole standings, in which an endpoint found no space during this round.
-        self._starved: set[Holder | Standing] = set()
-        self._starved_last_round: set[Holder | Standing] = set()
+        self._starved: set[CapacityHolder | EndpointStanding] = set()
+        self._starved_last_round: set[CapacityHolder | EndpointStanding] = set()
 
     @property
     def size(self) -> int:
@@ -90,10 +90,10 @@ class AnnouncementTracker:
             self._starved.add(holder if self._shares.free(holder.standing) else holder.standing)
         return [delivery for delivery, _ in to_announce]
 
-    def _is_starved(self, group: Holder | Standing) -> bool:
+    def _is_starved(self, group: CapacityHolder | EndpointStanding) -> bool:
         return group in self._starved or group in self._starved_last_round
 
-    def _queue_limit(self, holder: Holder) -> int:
+    def _queue_limit(self, holder: CapacityHolder) -> int:
         """Return how many unclaimed delivery ids one endpoint may have in the broker, given what the others have."""
         headroom = self._shares.headroom(holder)
         # Half of a tenant's share is kept for its endpoints that have no announcement yet, so that slow endpoints with

@@ -28,7 +28,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.domain.telemetry.maintenance import BrokerStrangersFound
+from relay.domain.telemetry.maintenance import UnknownBrokerEntriesFound
 
 WAIT_SECONDS = 2.0
 """Maximum time that one read blocks. It also bounds the time to detect that the broker is down."""
@@ -295,7 +295,7 @@ class BrokerConsumer:
         redundant = self._held.add(messages)
         finished, endpoints = self._held.trim(self._tuning.max_held)
         if endpoints:
-            self._claimer.announce(endpoints)
+            self._claimer.notify_due(endpoints)
         if redundant or finished:
             await self._broker.acknowledge(redundant + finished)
 
@@ -366,7 +366,7 @@ class BrokerConsumer:
             count = await self._claimer.count_unknown(requested)
             self._unknown_check_at = now + (UNKNOWN_REPORT_SECONDS if count else UNKNOWN_CHECK_SECONDS)
             if count:
-                self._emit(BrokerStrangersFound(count))
+                self._emit(UnknownBrokerEntriesFound(count))
 
     async def _poll_after_silence(self) -> None:
         """Poll the database when no message has arrived for a long time, in case no publisher is running.

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from relay.dispatcher.maintenance.runner import Round
 from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopHeldUp
+from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopRetrying
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.dead_letters.jobs import BulkSteps
@@ -71,7 +71,7 @@ class JobRunner:
         try:
             result = await kind.take_step()
         except StepFailed as error:
-            self.emit(LoopHeldUp(self.loop, str(error), error.retry_seconds))
+            self.emit(LoopRetrying(self.loop, str(error), error.retry_seconds))
             if not isinstance(error.__cause__, StoreUnavailable):  # The cause is not an outage, so report a crash too.
                 self.emit(LoopCrashed(self.loop, error, error.retry_seconds))
             return 0

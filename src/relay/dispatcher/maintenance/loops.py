@@ -41,7 +41,7 @@ from relay.store.search.index import WordIndex
 class Maintenance:
     """The loops that maintain the whole installation.
 
-    When a loop makes deliveries due, it wakes the claimer: through `announce` if it knows their endpoints, and
+    When a loop makes deliveries due, it wakes the claimer: through `notify_due` if it knows their endpoints, and
     otherwise through `scan_requests`.
     """
 
@@ -51,7 +51,7 @@ class Maintenance:
         config: DispatcherConfig,
         *,
         scan_requests: Wakeup,
-        announce: Callable[[Sequence[UUID]], None],
+        notify_due: Callable[[Sequence[UUID]], None],
         runtime: Runtime,
         emit: Listener,
     ) -> None:
@@ -65,7 +65,7 @@ class Maintenance:
         self._poller = WorkPoller(pending_work, poll_seconds=poll_seconds, runtime=runtime, emit=emit)
         self.sequencer = Sequencer(
             store=OrderingStore(stores.records),
-            announce=announce,
+            notify_due=notify_due,
             poll_seconds=poll_seconds,
             poller=self._poller,
             runtime=runtime,

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from relay.dispatcher.maintenance.runner import Round
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp
+from relay.domain.telemetry.events import Listener, Loop, LoopRetrying
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, RetentionMeasured
 from relay.store.db.errors import StoreBusy
 from relay.store.maintenance.health import HealthStore
@@ -56,5 +56,5 @@ class PartitionMaintainer:
         try:
             return await work
         except StoreBusy as error:
-            self.emit(LoopHeldUp(Loop.MAINTAINER, str(error), INTERVAL_SECONDS))
+            self.emit(LoopRetrying(Loop.MAINTAINER, str(error), INTERVAL_SECONDS))
             return None

@@ -17,7 +17,7 @@ from relay.dispatcher.maintenance.runner import Round
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.domain.telemetry.events import Listener, Loop, LoopRetrying, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned
 from relay.domain.vendors.rejections import MAX_DAYS as MAX_REJECTION_DAYS
 from relay.store.db.errors import StoreBusy
@@ -84,7 +84,7 @@ class Pruner:
                 await step()
             except StoreBusy as error:
                 completed, self._is_blocked = False, True
-                self.emit(LoopHeldUp(Loop.PRUNER, str(error), INTERVAL_SECONDS))
+                self.emit(LoopRetrying(Loop.PRUNER, str(error), INTERVAL_SECONDS))
         return completed
 
     async def _expire_dead_letters(self) -> None:

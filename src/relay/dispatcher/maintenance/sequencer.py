@@ -37,14 +37,14 @@ class Sequencer:
         self,
         *,
         store: OrderingStore,
-        announce: Callable[[Sequence[UUID]], None],
+        notify_due: Callable[[Sequence[UUID]], None],
         poll_seconds: float,
         poller: WorkPoller,
         runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._store = store
-        self._announce = announce
+        self._notify_due = notify_due
         self._poll_seconds = poll_seconds
         self._poller = poller
         self._runtime = runtime
@@ -68,7 +68,7 @@ class Sequencer:
                 self._emit(closed)
             if release.released:
                 released_at = self._runtime.monotonic()
-                self._announce(release.endpoints)
+                self._notify_due(release.endpoints)
             await self._runtime.sleep(PACE_SECONDS)
             if release.has_more:
                 continue

@@ -18,7 +18,7 @@ from relay.dispatcher.pipeline.transformer import Transformer
 from relay.domain.delivery.internal_failure import EVENT_MISSING
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import HandBackReason
-from relay.domain.delivery.shares import Holder
+from relay.domain.delivery.shares import CapacityHolder
 from relay.domain.runtime import Runtime
 from relay.store.queue.claims import Claim
 
@@ -53,7 +53,7 @@ class Admission:
         # The PostgreSQL timeline of the latest claim. A failover changes it.
         self._timeline: int | None = None
 
-    async def admit(self, claim: Claim, holders: Mapping[UUID, Holder], requested_at: float) -> None:
+    async def admit(self, claim: Claim, holders: Mapping[UUID, CapacityHolder], requested_at: float) -> None:
         """Send the claimed deliveries that may be sent, and release the rest.
 
         `requested_at` is the monotonic time at which the claim was requested.

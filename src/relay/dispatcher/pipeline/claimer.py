@@ -1,8 +1,8 @@
 """Claim due deliveries as soon as there are concurrency slots for them.
 
-Endpoints wait in the `Rotation` for a "turn", which is a visit by a claim. They join it when a gateway announces new
-deliveries for them, or when the `Scanner` finds them in the database. Each claim follows a `Plan`, whose `shares` say
-how many deliveries to take from each endpoint. An `Allowance` adds the endpoints' concurrency limits.
+Endpoints wait in the `ClaimRotation` for a "turn", which is a visit by a claim. They join it when a gateway reports new
+deliveries for them, or when the `Scanner` finds them in the database. Each claim follows a `ClaimPlan`, which says
+how many deliveries to take from each endpoint. A `ClaimAllowance` adds the endpoints' concurrency limits.
 
 At light load, each announcement gets its own claim at once. As the load rises, claims are spaced further apart, so that
 each takes more deliveries.
@@ -24,26 +24,26 @@ from uuid import UUID
 from relay.dispatcher.pipeline.admission import UNAVAILABLE_DELAY_SECONDS, Admission
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.dispatcher.pipeline.rotation import CONTENDED_SECONDS, Rotation
+from relay.dispatcher.pipeline.rotation import CONTENDED_SECONDS, ClaimRotation
 from relay.dispatcher.pipeline.scanner import NARROW_SECONDS, SLOW_SECONDS, Scanner
-from relay.dispatcher.pipeline.turns import Plan
+from relay.dispatcher.pipeline.turns import ClaimPlan
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain import ids
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS, pause_after
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
+    ConcurrencySlotAwaited,
     DeferralsRecorded,
     DeliveriesClaimed,
     EndpointBlocked,
     Listener,
     Loop,
     LoopSucceeded,
-    PermitsAwaited,
 )
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM, Claim, ClaimInterrupted, LeaseOffer, LeaseRequest
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.limits import Allowance
+from relay.store.queue.limits import ClaimAllowance
 from relay.store.queue.scans import SCAN_SIZE
 
 LARGE_CLAIM = 32
@@ -63,7 +63,7 @@ OFFER_SECONDS = 0.1
 class _OpenOffer:
     """A claim that was offered to an append. The append fills `claim`, and `is_closed` is set when it has ended."""
 
-    plan: Plan
+    plan: ClaimPlan
     requested_at: float
     claim: Claim
     is_closed: bool = False
@@ -124,9 +124,9 @@ class Claimer:
             slow_seconds=config.slow_seconds,
             narrow_seconds=config.narrow_seconds,
         )
-        self._rotation = Rotation(in_flight, horizon_seconds=self._scanner.horizon_seconds)
+        self._rotation = ClaimRotation(in_flight, horizon_seconds=self._scanner.horizon_seconds)
 
-    def announce(self, endpoints: Collection[UUID]) -> None:
+    def notify_due(self, endpoints: Collection[UUID]) -> None:
         """Report that these endpoints have new deliveries."""
         self._rotation.add(endpoints, self._runtime.monotonic())
         self._wakeup.notify()
@@ -140,9 +140,9 @@ class Claimer:
         now = self._runtime.monotonic()
         self._rotation.add(endpoints, now)
         plan = self._rotation.turns.take(len(endpoints), len(endpoints), now)
-        if len(plan.shares) < len(endpoints):
+        if len(plan.max_deliveries) < len(endpoints):
             return None
-        allowance = self._in_flight.queues.allowance(plan.shares, now)
+        allowance = self._in_flight.queues.allowance(plan.max_deliveries, now)
         request = LeaseRequest(
             endpoints, len(endpoints), self._new_token(), self._config.lease_seconds, allowance, quorum=False
         )
@@ -193,15 +193,15 @@ class Claimer:
                 await self._scan()
             plan = await self._plan(MAX_ENDPOINTS_PER_CLAIM)
             started = self._runtime.monotonic()
-            if plan.shares:
-                is_behind = len(plan.shares) >= LARGE_CLAIM and bool(self._rotation.turns)
+            if plan.max_deliveries:
+                is_behind = len(plan.max_deliveries) >= LARGE_CLAIM and bool(self._rotation.turns)
                 # Keeping the claim in a variable would keep its payloads in memory.
                 paused_until = started + self._pause_after(await self._take_turns(plan), is_behind=is_behind)
             if not should_continue():
                 return
             if not self._rotation.is_active:
                 await self._wait_for_work()
-            elif not (plan.shares or self._rotation.unidentified() or self._rotation.turns.can_take(started)):
+            elif not (plan.max_deliveries or self._rotation.unidentified() or self._rotation.turns.can_take(started)):
                 # Endpoints are waiting, but none of them can get a slot.
                 await self._wait_for_slots()
 
@@ -226,7 +226,7 @@ class Claimer:
         claim = await self._take_turns(plan, retried_by_caller=due)
         left_over = claim.left_over(due)
         for endpoint, deliveries in due.items():
-            if endpoint not in plan.shares:  # It is still waiting for its turn.
+            if endpoint not in plan.max_deliveries:  # It is still waiting for its turn.
                 left_over.update(dict.fromkeys(deliveries, endpoint))
         return claim, left_over
 
@@ -250,7 +250,7 @@ class Claimer:
         """
         page = await self._queue.scans.page(after)
         # A claim of zero deliveries from each endpoint only records the blocks.
-        self._emit_blocked(await self._lease(Plan(dict.fromkeys(page.due, 0)), Allowance(others=0)))
+        self._emit_blocked(await self._lease(ClaimPlan(dict.fromkeys(page.due, 0)), ClaimAllowance(others=0)))
 
     def _is_page_due(self) -> bool:
         if self._scan_requests.take() or self._rotation.has_overflowed:
@@ -291,7 +291,7 @@ class Claimer:
             await self._wakeup.wait(timeout)
         finally:
             self.is_waiting_for_capacity = False
-        self._emit(PermitsAwaited(self._runtime.monotonic() - since))
+        self._emit(ConcurrencySlotAwaited(self._runtime.monotonic() - since))
 
     async def _scan(self) -> None:
         started = self._runtime.monotonic()
@@ -307,7 +307,7 @@ class Claimer:
         ownership = await self._queue.scans.identify(endpoints)
         self._rotation.identify(endpoints, ownership, self._runtime.monotonic())
 
-    async def _plan(self, visits: int) -> Plan:
+    async def _plan(self, visits: int) -> ClaimPlan:
         await self._mark_delays()
         if endpoints := self._rotation.unidentified():
             await self._identify(endpoints)
@@ -321,11 +321,11 @@ class Claimer:
             if endpoints := self._rotation.pop_delayed(now - DELAYED_SECONDS):
                 await self._queue.claims.mark_capacity_waits(endpoints)
 
-    async def _take_turns(self, plan: Plan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
+    async def _take_turns(self, plan: ClaimPlan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
         """Run the planned claim, and return the endpoints that have more deliveries to the rotation."""
         started = self._runtime.monotonic()
-        allowance = self._in_flight.queues.allowance(plan.shares, started)
-        if self._rotation.end_refills(plan.shares):
+        allowance = self._in_flight.queues.allowance(plan.max_deliveries, started)
+        if self._rotation.end_refills(plan.max_deliveries):
             allowance = replace(allowance, is_rate_limited=True)
         claim = await self._claim(plan, allowance)
         self._note_payload_sizes(plan, claim)
@@ -336,7 +336,7 @@ class Claimer:
         self._rotation.put_back(remainders, allowance.busy, now, contended=claim.contended, claim_seconds=now - started)
         return claim
 
-    def _note_payload_sizes(self, plan: Plan, claim: Claim) -> None:
+    def _note_payload_sizes(self, plan: ClaimPlan, claim: Claim) -> None:
         """Expect each endpoint's next payloads to be like these, so that claims rarely exceed the byte budget."""
         if not plan.has_large_payloads and not claim.large:
             return
@@ -346,19 +346,19 @@ class Claimer:
         for endpoint, size in sizes.items():
             self._in_flight.queues.directory.set_payload_size(endpoint, size)
 
-    async def _claim(self, plan: Plan, allowance: Allowance) -> Claim:
+    async def _claim(self, plan: ClaimPlan, allowance: ClaimAllowance) -> Claim:
         """Claim one batch of deliveries and start sending them."""
         requested_at = self._runtime.monotonic()
-        claim = await self._shielded_lease(plan, allowance) if plan.shares else Claim()
+        claim = await self._shielded_lease(plan, allowance) if plan.max_deliveries else Claim()
         await self._start(claim, plan, requested_at)
         return claim
 
-    async def _start(self, claim: Claim, plan: Plan, requested_at: float) -> None:
+    async def _start(self, claim: Claim, plan: ClaimPlan, requested_at: float) -> None:
         duration = self._runtime.monotonic() - requested_at
         self._admission.settle_unread(claim)
         self._emit_blocked(claim)
         endpoints = {delivery.endpoint_id for delivery in claim.deliveries}
-        if len(endpoints) < len(plan.shares):
+        if len(endpoints) < len(plan.max_deliveries):
             self._on_empty_turn()
         if claim.deliveries:
             self._emit(DeliveriesClaimed(len(claim.deliveries), len(endpoints), duration))
@@ -367,7 +367,7 @@ class Claimer:
             await self._admission.refresh_quorum()
         self._emit(LoopSucceeded(Loop.CLAIMER, len(claim.deliveries)))
 
-    async def _shielded_lease(self, plan: Plan, allowance: Allowance) -> Claim:
+    async def _shielded_lease(self, plan: ClaimPlan, allowance: ClaimAllowance) -> Claim:
         """Lease deliveries. If the caller is canceled, finish the claim and release its leases."""
         task = asyncio.ensure_future(self._lease(plan, allowance))
         try:
@@ -376,10 +376,10 @@ class Claimer:
             self._admission.release_claim(await task)
             raise
 
-    async def _lease(self, plan: Plan, allowance: Allowance) -> Claim:
+    async def _lease(self, plan: ClaimPlan, allowance: ClaimAllowance) -> Claim:
         try:
             return await self._queue.claims.claim(
-                list(plan.shares),
+                list(plan.max_deliveries),
                 batch=self.batch,
                 token=self._new_token(),
                 lease_seconds=self._config.lease_seconds,

@@ -16,7 +16,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
 from relay.domain.delivery.results import failed
-from relay.domain.telemetry.events import DeliveryMetBug, Listener
+from relay.domain.telemetry.events import DeliveryCrashed, Listener
 from relay.net import HttpSender
 from relay.net.dialer import Dialer
 from relay.transports.connector import SendFailed
@@ -110,7 +110,7 @@ class DeliverySender:
             self._report(delivery, failed(ErrorClass.LOCAL, detail))
             return
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
-            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
+            self._emit(DeliveryCrashed(delivery.endpoint.ref, delivery.claimed.id, error))
             self._report(delivery, failed(ErrorClass.LOCAL, describe_exception(error, "loading the connector")))
             return
         loop, now, seconds = asyncio.get_running_loop(), self._clock(), outgoing.timeout_seconds
@@ -126,7 +126,7 @@ class DeliverySender:
         except SendFailed as failure:
             result = failure.result
         except Exception as error:  # noqa: BLE001 - the delivery needs a result after any error
-            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
+            self._emit(DeliveryCrashed(delivery.endpoint.ref, delivery.claimed.id, error))
             self._pool.discard(entry)
             result = failed(ErrorClass.CUT_SHORT, "an internal error interrupted the request")
         if delivery in self._attempts:

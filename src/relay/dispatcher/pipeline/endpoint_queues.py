@@ -9,8 +9,8 @@ events may then exceed its window while half of the process's slots are free. Cr
 `SLOW_SECONDS` without a response, or with "trouble": a failure, a 429 or congestion.
 
 An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
-the endpoint's `Standing` (responsive, slow, untested or failing) in the `Directory`. Its tenant and its standing form
-its `Holder`, whose share of the slots it uses.
+the endpoint's `EndpointStanding` (responsive, slow, untested or failing) in the `EndpointDirectory`. Its tenant and its
+standing form its `CapacityHolder`, whose share of the slots it uses.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.dispatcher.pipeline.directory import Directory, Profile
+from relay.dispatcher.pipeline.directory import EndpointDirectory, EndpointProfile
 from relay.domain.delivery.concurrency import AdaptiveConcurrency
-from relay.domain.delivery.shares import Holder, Standing
-from relay.store.queue.limits import Allowance
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
+from relay.store.queue.limits import ClaimAllowance
 
 INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
@@ -96,7 +96,7 @@ class EndpointQueues:
     """The endpoint queues of a process that allows `limit` concurrent sends. Times are monotonic seconds."""
 
     def __init__(self, limit: int) -> None:
-        self.directory = Directory()
+        self.directory = EndpointDirectory()
         self._max_window = max(INITIAL_WINDOW, limit // 2)
         # An active endpoint has deliveries in flight. It then becomes idle. After `IDLE_SECONDS` it is forgotten, or
         # becomes dormant if `adaptive_concurrency` raised its window.
@@ -115,7 +115,7 @@ class EndpointQueues:
         # When each tenant last had a quick response, oldest first.
         self._quick_at: OrderedDict[str, float] = OrderedDict()
 
-    def identify(self, holders: Mapping[UUID, Holder], now: float) -> None:
+    def identify(self, holders: Mapping[UUID, CapacityHolder], now: float) -> None:
         """Store each endpoint's holder as the database reports it.
 
         An active or idle endpoint keeps its standing, because its latest results may not have been written yet.
@@ -123,11 +123,13 @@ class EndpointQueues:
         self._forget_idle(now)
         for endpoint, holder in holders.items():
             if (known := self.directory.get(endpoint)) is None:
-                self.directory.put(endpoint, Profile(holder))
+                self.directory.put(endpoint, EndpointProfile(holder))
             elif known.holder != holder and endpoint not in self._active and endpoint not in self._idle:
                 # The database does not know which responsive endpoints are slow.
-                is_slow = known.holder.standing is Standing.SLOW and holder.standing is Standing.RESPONSIVE
-                self.directory.set_standing(endpoint, Standing.SLOW if is_slow else holder.standing)
+                is_slow = (
+                    known.holder.standing is EndpointStanding.SLOW and holder.standing is EndpointStanding.RESPONSIVE
+                )
+                self.directory.set_standing(endpoint, EndpointStanding.SLOW if is_slow else holder.standing)
 
     def acquire(self, endpoint: UUID, now: float) -> EndpointQueue:
         """Take one of the endpoint's concurrency slots."""
@@ -227,7 +229,7 @@ class EndpointQueues:
         queue.suspect = False
         queue.last_activity_at = now
         is_slow = seconds >= SLOW_SECONDS
-        self.directory.set_standing(queue.endpoint, Standing.SLOW if is_slow else Standing.RESPONSIVE)
+        self.directory.set_standing(queue.endpoint, EndpointStanding.SLOW if is_slow else EndpointStanding.RESPONSIVE)
         if not is_slow and (profile := self.directory.get(queue.endpoint)) is not None:
             self._quick_at[profile.holder.tenant] = now
             self._quick_at.move_to_end(profile.holder.tenant)
@@ -239,14 +241,14 @@ class EndpointQueues:
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:
         """Record that the endpoint is rate limiting Relay, and lower its concurrency limit to one."""
         queue.suspect = True
-        self.directory.set_standing(queue.endpoint, Standing.FAILING)
+        self.directory.set_standing(queue.endpoint, EndpointStanding.FAILING)
         queue.last_activity_at = now
         queue.window = 1
 
     def on_failure(self, queue: EndpointQueue, now: float, *, at_least: int = 1) -> None:
         """Record an attempt that got no response. Halve the concurrency limit, but not below `at_least`."""
         queue.suspect = True
-        self.directory.set_standing(queue.endpoint, Standing.FAILING)
+        self.directory.set_standing(queue.endpoint, EndpointStanding.FAILING)
         queue.last_activity_at = now
         queue.failing_slots = min(at_least, self._max_window)
         queue.window = max(queue.failing_slots, queue.window // 2)
@@ -299,7 +301,7 @@ class EndpointQueues:
         queue = self._find(endpoint)
         return INITIAL_WINDOW if queue is None else max(0, _window(queue, now) - queue.in_flight)
 
-    def allowance(self, shares: Mapping[UUID, int], now: float) -> Allowance:
+    def allowance(self, shares: Mapping[UUID, int], now: float) -> ClaimAllowance:
         """Return the limits for a claim that gives each endpoint a share of its batch.
 
         `busy` has each endpoint's deliveries in flight. `stuck` lists those that have been full for `STUCK_SECONDS`.
@@ -317,7 +319,7 @@ class EndpointQueues:
                 windows[endpoint] = max(windows[endpoint], queue.in_flight + on_credit)
             if _is_stuck(queue, now) and endpoint not in self._paused:
                 stuck.append(endpoint)
-        return Allowance(
+        return ClaimAllowance(
             busy=busy,
             windows=windows | dict.fromkeys(self._paused, 0),
             others=INITIAL_WINDOW,

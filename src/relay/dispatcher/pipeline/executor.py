@@ -36,7 +36,7 @@ from relay.domain.endpoints.source_link import OTHER_SOURCE, is_from_namesake, m
 from relay.domain.events.size_limit import size_limit
 from relay.domain.events.source_test import TEST_MARK
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
+from relay.domain.telemetry.events import DeliveryCrashed, InFlightChanged, Listener
 from relay.domain.vendors.signing import CannotSign
 from relay.transports.http.handler import HandlerRequest, redact_echo
 from relay.transports.interface import Outgoing
@@ -133,12 +133,12 @@ class Executor:
 
     def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: float) -> None:
         """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""
-        self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, error))
+        self._emit(DeliveryCrashed(delivery.endpoint.ref, delivery.claimed.id, error))
         detail = describe_exception(error, "handling the response")
         try:
             self._record(delivery, SendResult(error_class=ErrorClass.CUT_SHORT, detail=detail), now)
         except Exception as second:  # noqa: BLE001 - one delivery's bug must not block the others
-            self._emit(DeliveryMetBug(delivery.endpoint.ref, delivery.claimed.id, second))
+            self._emit(DeliveryCrashed(delivery.endpoint.ref, delivery.claimed.id, second))
 
     def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         if result.defer_seconds:

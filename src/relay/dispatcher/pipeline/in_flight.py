@@ -3,7 +3,7 @@
 A process claims only what it can send at once, so a delivery waits only for its script. `admit` takes a slot of the
 endpoint, a slot of the process and memory for a large payload. `finish` frees them all and is idempotent.
 
-Slots and memory are charged to a `Holder`: one tenant's endpoints of similar health.
+Slots and memory are charged to a `CapacityHolder`: one tenant's endpoints of similar health.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQue
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, Payloads
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import StatusRules
-from relay.domain.delivery.shares import Holder, Shares
+from relay.domain.delivery.shares import CapacityHolder, Shares
 from relay.domain.delivery.vendor_retries import event_policy
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
 
@@ -96,7 +96,7 @@ class InFlightDeliveries:
 
     def __init__(self, *, limit: int, budget_bytes: int = MIN_BUDGET_BYTES) -> None:
         # Each delivery's holder and, if its payload is large, the payload's key in `payloads`.
-        self._sending: dict[InFlightDelivery, tuple[Holder, Hashable | None]] = {}
+        self._sending: dict[InFlightDelivery, tuple[CapacityHolder, Hashable | None]] = {}
         self.finished_count = 0
         self.queues = EndpointQueues(limit)
         self.slots = Shares(limit, few=FEW_SLOTS)
@@ -106,7 +106,7 @@ class InFlightDeliveries:
     def sending(self) -> int:
         return len(self._sending)
 
-    def admit(self, delivery: InFlightDelivery, holder: Holder, *, is_large: bool) -> None:
+    def admit(self, delivery: InFlightDelivery, holder: CapacityHolder, *, is_large: bool) -> None:
         """Add a claimed delivery, and charge it to the holder."""
         claimed = delivery.claimed
         delivery.queue = self.queues.acquire(claimed.endpoint_id, delivery.claimed_at)

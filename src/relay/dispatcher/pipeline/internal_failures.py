@@ -10,7 +10,7 @@ from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.vendor_retries import event_policy
 from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DeliveryMetBug, Listener, SendsFailedHere
+from relay.domain.telemetry.events import DeliveryCrashed, Listener, SendsFailedLocally
 
 LOG_INTERVAL_SECONDS = 10.0
 """Minimum interval between log lines about local send failures, which can recur every second for each delivery."""
@@ -53,7 +53,7 @@ class InternalFailures:
         if error is None:
             self._log(claimed, endpoint.ref, cause)
         else:
-            self._emit(DeliveryMetBug(endpoint.ref, claimed.id, error))
+            self._emit(DeliveryCrashed(endpoint.ref, claimed.id, error))
 
     def _log(self, claimed: ClaimedDelivery, endpoint: EndpointRef, cause: str) -> None:
         """Log the first failure immediately, and later ones periodically."""
@@ -61,5 +61,5 @@ class InternalFailures:
         now = self._runtime.monotonic()
         if self._logged_at is None or now - self._logged_at >= LOG_INTERVAL_SECONDS:
             self._logged_at = now
-            self._emit(SendsFailedHere(endpoint, self._unlogged, cause, claimed.id))
+            self._emit(SendsFailedLocally(endpoint, self._unlogged, cause, claimed.id))
             self._unlogged = 0

@@ -2,8 +2,8 @@
 
 Small payloads arrive with the claim and are not counted here, because the concurrency limit bounds their memory.
 
-Memory is charged to a `Holder`: one tenant's endpoints of similar health. Part of the budget is a reserve for the
-holders that use little.
+Memory is charged to a `CapacityHolder`: one tenant's endpoints of similar health. Part of the budget is a reserve for
+the holders that use little.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from uuid import UUID
 
-from relay.domain.delivery.shares import Holder, Shares
+from relay.domain.delivery.shares import CapacityHolder, Shares
 from relay.store.queue.claims import LargePayload
 
 MIN_BUDGET_BYTES = 64 << 20
@@ -30,15 +30,15 @@ class Payloads:
     def __init__(self, budget_bytes: int) -> None:
         self.shares = Shares(budget_bytes, few=max(1, budget_bytes // 32))
         # Each payload's content, and how many deliveries of each holder use it.
-        self._held: dict[Hashable, tuple[bytes, Counter[Holder]]] = {}
+        self._held: dict[Hashable, tuple[bytes, Counter[CapacityHolder]]] = {}
 
     def select(
-        self, holders: Mapping[UUID, Holder], wanted: Sequence[LargePayload]
+        self, holders: Mapping[UUID, CapacityHolder], wanted: Sequence[LargePayload]
     ) -> dict[LargePayload, bytes | None]:
         """Return the wanted payloads that fit the budget, each with its content, or None if it is not in memory yet."""
         selected: dict[LargePayload, bytes | None] = {}
         # These charges are temporary, so that later payloads see the earlier ones. `acquire` makes the real ones.
-        planned: dict[tuple[Holder, UUID], int] = {}
+        planned: dict[tuple[CapacityHolder, UUID], int] = {}
         for payload in wanted:
             holder = holders[payload.endpoint_id]
             content, users = self._held.get(payload.receipt_id, (None, ()))
@@ -52,13 +52,13 @@ class Payloads:
             self.shares.add(holder, -size)
         return selected
 
-    def acquire(self, holder: Holder, key: Hashable, content: bytes) -> None:
+    def acquire(self, holder: CapacityHolder, key: Hashable, content: bytes) -> None:
         _, users = self._held.setdefault(key, (content, Counter()))
         if holder not in users:
             self.shares.add(holder, len(content))
         users[holder] += 1
 
-    def release(self, holder: Holder, key: Hashable) -> None:
+    def release(self, holder: CapacityHolder, key: Hashable) -> None:
         content, users = self._held[key]
         users[holder] -= 1
         if not users[holder]:

@@ -44,7 +44,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     DeadLettered,
     DeliveriesHandedBack,
-    DeliveryMetBug,
+    DeliveryCrashed,
     Listener,
     Loop,
     LoopSucceeded,
@@ -283,7 +283,7 @@ class Recorder:
                 await self._write([replace(outcome, record=bare)], [outcome])
             except WriteRejected as error:
                 self._drop([outcome])
-                self._emit(DeliveryMetBug(outcome.endpoint.ref, outcome.record.delivery_id, error))
+                self._emit(DeliveryCrashed(outcome.endpoint.ref, outcome.record.delivery_id, error))
                 await self._release_unrecorded(outcome)
                 raise  # This reports the error as a loop crash.
 

@@ -1,8 +1,8 @@
 """Track which endpoints the next claims should take deliveries from.
 
-An endpoint with due deliveries waits in `Turns` for its "turn", when a claim includes it. A new endpoint must first be
-"identified": the claimer looks up its "holder", which is its tenant and its health. Its "profile" is that holder and an
-expected payload size. Endpoints with the same profile wait in one "line".
+An endpoint with due deliveries waits in `ClaimTurns` for its "turn", when a claim includes it. A new endpoint must
+first be "identified": the claimer looks up its "holder", which is its tenant and its health. Its "profile" is that
+holder and an expected payload size. Endpoints with the same profile wait in one "line".
 
 An endpoint that still has deliveries after its turn goes to the back of its line. It may instead have to wait for a
 concurrency slot, for a later time, or for the token bucket of its rate limit to refill.
@@ -19,10 +19,10 @@ from itertools import islice
 from uuid import UUID
 
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.dispatcher.pipeline.turns import Plan, Turns
+from relay.dispatcher.pipeline.turns import ClaimPlan, ClaimTurns
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS
-from relay.store.queue.claims import Remainder
+from relay.store.queue.claims import UnclaimedBacklog
 from relay.store.queue.scans import SCAN_SIZE, Ownership, ScanPage
 
 MAX_WAITING = 100_000
@@ -44,7 +44,7 @@ A raised rate limit can therefore take this long to apply.
 """
 
 
-class Rotation:
+class ClaimRotation:
     """The endpoints that may have deliveries to claim, in one process. Times are monotonic seconds.
 
     An endpoint that is not due within `horizon_seconds` is left to a later scan. `has_overflowed` is set when a due
@@ -56,7 +56,7 @@ class Rotation:
         self._queues = in_flight.queues
         self._horizon_seconds = horizon_seconds
         self._limit = limit
-        self.turns = Turns(in_flight)
+        self.turns = ClaimTurns(in_flight)
         # This dictionary serves as an ordered set.
         self._unidentified: dict[UUID, None] = {}
         # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
@@ -132,7 +132,7 @@ class Rotation:
             if 0 < seconds <= self._horizon_seconds and not self.awaits_tokens(endpoint, now):
                 self._schedule(endpoint, now + seconds)
 
-    def take(self, visits: int, batch: int, now: float) -> Plan:
+    def take(self, visits: int, batch: int, now: float) -> ClaimPlan:
         """Plan a claim of up to `batch` deliveries from up to `visits` endpoints."""
         self._end_waits(now)
         return self.turns.take(visits, batch, now)
@@ -146,7 +146,7 @@ class Rotation:
 
     def put_back(
         self,
-        remainders: Mapping[UUID, Remainder],
+        remainders: Mapping[UUID, UnclaimedBacklog],
         busy: Mapping[UUID, int],
         now: float,
         *,

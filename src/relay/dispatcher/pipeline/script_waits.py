@@ -17,7 +17,7 @@ CHECK_SECONDS = 0.05
 class ScriptWaits:
     """The waiting endpoints of each tenant, in the order in which they resume.
 
-    `free_places` returns how many more calls a tenant can queue. `announce` gives endpoints a turn at a claim.
+    `free_places` returns how many more calls a tenant can queue. `notify_due` gives endpoints a turn at a claim.
     """
 
     def __init__(
@@ -25,12 +25,12 @@ class ScriptWaits:
         queues: EndpointQueues,
         *,
         free_places: Callable[[str], int],
-        announce: Callable[[Collection[UUID]], None],
+        notify_due: Callable[[Collection[UUID]], None],
         runtime: Runtime,
     ) -> None:
         self._queues = queues
         self._free_places = free_places
-        self._announce = announce
+        self._notify_due = notify_due
         self._runtime = runtime
         self._waiting: dict[str, deque[UUID]] = {}
 
@@ -55,5 +55,5 @@ class ScriptWaits:
             resumed = [waiting.popleft() for _ in range(count)]
             if resumed:
                 self._queues.awaiting_script.difference_update(resumed)
-                self._announce(resumed)
+                self._notify_due(resumed)
         del self._waiting[tenant]

@@ -62,7 +62,7 @@ class Transformer:
         max_payload_bytes: int,
         runtime: Runtime,
         on_settled: Callable[[], None],
-        announce: Callable[[Collection[UUID]], None],
+        notify_due: Callable[[Collection[UUID]], None],
     ) -> None:
         self._executor = executor
         self._runs = runs
@@ -73,7 +73,9 @@ class Transformer:
         self._on_settled = on_settled
         self._pool = ScriptPool(max_slow_waiting=MAX_SLOW_WAITING)
         self._queues = executor.in_flight.queues
-        self._waits = ScriptWaits(self._queues, free_places=self._pool.free_places, announce=announce, runtime=runtime)
+        self._waits = ScriptWaits(
+            self._queues, free_places=self._pool.free_places, notify_due=notify_due, runtime=runtime
+        )
         self._scripts = ScriptCache(destinations.script)
         self._tasks: set[asyncio.Task[None]] = set()
         self._waiting: set[InFlightDelivery] = set()

@@ -1,7 +1,8 @@
 """Divide a claim between tenants first, and between each tenant's endpoints second.
 
-Slots are charged to a `Holder`: one tenant's endpoints of one `Standing` (responsive, slow, untested or failing).
-Endpoints with the same `Profile`, which is a holder and an expected payload size, wait in one "line" in arrival order.
+Slots are charged to a `CapacityHolder`: one tenant's endpoints of one `EndpointStanding` (responsive, slow, untested or
+failing). Endpoints with the same `EndpointProfile`, which is a holder and an expected payload size, wait in one "line"
+in arrival order.
 
 The lines whose holders have the fewest slots go first, and ties go to the one that has waited longest. A line whose
 holder has no "headroom" left in its share keeps its place and costs no query.
@@ -15,9 +16,9 @@ from dataclasses import dataclass, field
 from itertools import count, islice
 from uuid import UUID
 
-from relay.dispatcher.pipeline.directory import Profile
+from relay.dispatcher.pipeline.directory import EndpointProfile
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 
 CLAIM_BYTES = 16 << 20
 """The total size of the large payloads in one claim. Other tenants wait while they are read and signed."""
@@ -30,11 +31,11 @@ Other tenants wait while the claim's deliveries are read and signed.
 
 
 @dataclass(slots=True)
-class Plan:
+class ClaimPlan:
     """The endpoints that a claim visits, with the most deliveries to take from each and the holder to charge."""
 
-    shares: dict[UUID, int] = field(default_factory=dict)
-    holders: dict[UUID, Holder] = field(default_factory=dict)
+    max_deliveries: dict[UUID, int] = field(default_factory=dict)
+    holders: dict[UUID, CapacityHolder] = field(default_factory=dict)
     has_large_payloads: bool = False
     total: int = 0
 
@@ -43,12 +44,12 @@ class Plan:
 class _Line:
     """The waiting endpoints that have one profile. `ticket` orders lines by their last turn."""
 
-    profile: Profile
+    profile: EndpointProfile
     ticket: int
     endpoints: OrderedDict[UUID, None] = field(default_factory=OrderedDict)
 
 
-class Turns:
+class ClaimTurns:
     """The endpoints that have due deliveries and wait for a claim."""
 
     def __init__(self, in_flight: InFlightDeliveries) -> None:
@@ -57,8 +58,8 @@ class Turns:
         self._bytes = in_flight.payloads.shares
         # Lines are grouped by standing and by whether their payloads are large. A whole group can then be skipped when
         # it has no free slots or memory.
-        self._lines: dict[tuple[Standing, bool], OrderedDict[Profile, _Line]] = {
-            (standing, is_large): OrderedDict() for standing in Standing for is_large in (False, True)
+        self._lines: dict[tuple[EndpointStanding, bool], OrderedDict[EndpointProfile, _Line]] = {
+            (standing, is_large): OrderedDict() for standing in EndpointStanding for is_large in (False, True)
         }
         self._line_of: dict[UUID, _Line] = {}
         # When each endpoint began to wait, until `pop_delayed` reports it.
@@ -71,13 +72,13 @@ class Turns:
     def __contains__(self, endpoint: UUID) -> bool:
         return endpoint in self._line_of
 
-    def has_line(self, profile: Profile) -> bool:
+    def has_line(self, profile: EndpointProfile) -> bool:
         return profile in self._lines_like(profile)
 
     def can_take(self, now: float) -> bool:
         return bool(self._line_of) and next(self._eligible(1, now), None) is not None
 
-    def add(self, endpoint: UUID, profile: Profile, now: float) -> None:
+    def add(self, endpoint: UUID, profile: EndpointProfile, now: float) -> None:
         """Give the endpoint a turn. If it already has one, it keeps its place unless its profile has changed."""
         if (line := self._line_of.get(endpoint)) is not None:
             if line.profile == profile:
@@ -90,9 +91,9 @@ class Turns:
         self._line_of[endpoint] = line
         self._unreported[endpoint] = now
 
-    def take(self, visits: int, batch: int, now: float) -> Plan:
+    def take(self, visits: int, batch: int, now: float) -> ClaimPlan:
         """Plan a claim of up to `batch` deliveries from up to `visits` endpoints, and remove those endpoints."""
-        plan = Plan()
+        plan = ClaimPlan()
         if not self._line_of:
             return plan
         batch = min(batch, self._slots.free())
@@ -101,7 +102,7 @@ class Turns:
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
         del lines[visits:]
         turn = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
-        planned: list[tuple[Profile, int]] = []
+        planned: list[tuple[EndpointProfile, int]] = []
         for index, line in enumerate(lines):
             profile, lines_left = line.profile, len(lines) - index
             share = min(self._headroom(profile, now), _divide_up(batch, lines_left), turn)
@@ -109,7 +110,7 @@ class Turns:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
             if share > 0:
-                line_visits = (visits - len(plan.shares)) // lines_left
+                line_visits = (visits - len(plan.max_deliveries)) // lines_left
                 taken = self._take_from(line, plan, line_visits, share, now)
                 batch, bytes_left = batch - taken, bytes_left - taken * profile.payload_bytes
                 # Later lines must see these slots as taken, although the claim may find fewer deliveries.
@@ -145,7 +146,7 @@ class Turns:
                 elif self._headroom(profile, now):
                     yield line
 
-    def _take_from(self, line: _Line, plan: Plan, visits: int, share: int, now: float) -> int:
+    def _take_from(self, line: _Line, plan: ClaimPlan, visits: int, share: int, now: float) -> int:
         """Divide `share` between the line's first endpoints, and return how much of it they can use."""
         profile, left = line.profile, share
         line.ticket = next(self._tickets)
@@ -153,7 +154,7 @@ class Turns:
         endpoints = list(islice(line.endpoints, min(visits, share)))
         headroom = self._slot_headroom(profile.holder, now)
         has_spare_slots = self._slots.held(profile.holder) + len(endpoints) < headroom
-        responds = profile.holder.standing in (Standing.RESPONSIVE, Standing.SLOW)
+        responds = profile.holder.standing in (EndpointStanding.RESPONSIVE, EndpointStanding.SLOW)
         for index, endpoint in enumerate(endpoints):
             self._remove(endpoint)
             current = self._queues.directory.get(endpoint) or profile
@@ -171,27 +172,27 @@ class Turns:
                 most = max(1, min(most, self._queues.free_failing_slots(endpoint)))
             within_limit = min(most, self._queues.free_slots(endpoint, now))
             granted = max(on_credit, within_limit)
-            plan.shares[endpoint] = granted
+            plan.max_deliveries[endpoint] = granted
             plan.holders[endpoint] = profile.holder
             plan.total += granted
             left -= granted
         return share - left
 
-    def _slot_headroom(self, holder: Holder, now: float) -> int:
+    def _slot_headroom(self, holder: CapacityHolder, now: float) -> int:
         return self._slots.headroom(holder, is_proven=self._queues.is_proven(holder.tenant, now))
 
-    def _headroom(self, profile: Profile, now: float) -> int:
+    def _headroom(self, profile: EndpointProfile, now: float) -> int:
         """Return how many more deliveries fit in the holder's shares of the slots and of the payload memory."""
         holder, size = profile
         slots = self._slot_headroom(holder, now)
         return min(slots, _divide_up(self._bytes.headroom(holder), size)) if size else slots
 
-    def _charge(self, profile: Profile, deliveries: int) -> None:
+    def _charge(self, profile: EndpointProfile, deliveries: int) -> None:
         self._slots.add(profile.holder, deliveries)
         if profile.payload_bytes:
             self._bytes.add(profile.holder, deliveries * profile.payload_bytes)
 
-    def _lines_like(self, profile: Profile) -> OrderedDict[Profile, _Line]:
+    def _lines_like(self, profile: EndpointProfile) -> OrderedDict[EndpointProfile, _Line]:
         return self._lines[profile.holder.standing, profile.payload_bytes > 0]
 
     def _remove(self, endpoint: UUID) -> None:

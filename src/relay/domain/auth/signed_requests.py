@@ -77,7 +77,7 @@ def _parse_macs(signature: str) -> tuple[bytes, ...]:
     return tuple(bytes.fromhex(match[1]) for match in matches if match)
 
 
-def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) -> bytes:
+def unsigned_parts_fingerprint(path: str, idempotency_key: str | None, event_type: str | None) -> bytes:
     """Hash the parts of a request that the signature does not cover.
 
     A replayed request is treated as a duplicate only if this hash matches the original's.

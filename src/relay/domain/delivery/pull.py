@@ -40,7 +40,7 @@ _RESPONDED = EndpointFeedback(responded=True)
 _NO_JITTER = 0.5
 
 
-class Lease(NamedTuple):
+class PullLease(NamedTuple):
     """A consumer's claim on one delivery."""
 
     delivery_id: UUID
@@ -50,7 +50,7 @@ class Lease(NamedTuple):
         return f"lse_{self.delivery_id.hex}{self.token.hex}"
 
     @classmethod
-    def parse(cls, text: str) -> Lease:
+    def parse(cls, text: str) -> PullLease:
         """Parse the text form of a lease, or raise `ValueError`."""
         found = _LEASE.fullmatch(text)
         if found is None:
@@ -88,8 +88,8 @@ class LeasedDelivery:
         return EndpointRef(self.consumer, self.tenant, self.endpoint_id)
 
     @property
-    def lease(self) -> Lease:
-        return Lease(self.id, self.token)
+    def lease(self) -> PullLease:
+        return PullLease(self.id, self.token)
 
 
 def isolate_after(policy: RetryPolicy) -> int:

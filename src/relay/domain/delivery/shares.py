@@ -1,7 +1,7 @@
 """Share a limited resource, such as concurrency slots or payload memory, between tenants.
 
-An endpoint's `Standing` says how likely it is to respond soon. A holder is one tenant's endpoints of one standing, so a
-tenant's hanging endpoints do not count against its healthy ones.
+`EndpointStanding` says how likely an endpoint is to respond soon. A holder is one tenant's endpoints of one standing,
+so a tenant's hanging endpoints do not count against its healthy ones.
 
 The main rule is that the more a holder has, the more it must leave free. A holder with nothing may take the last unit.
 One with more than a few units must leave a quarter of the pool, which is the reserve. An installation's only tenant
@@ -27,7 +27,7 @@ CROWD = 16
 """Beside this many holders, one that has not proven to be quick leaves half of the pool."""
 
 
-class Standing(IntEnum):
+class EndpointStanding(IntEnum):
     """How likely an endpoint is to respond soon. The values match the SQL function `standing_of`."""
 
     RESPONSIVE = 0
@@ -39,15 +39,20 @@ class Standing(IntEnum):
 
 
 # How many of the nested pools each standing draws on, starting with the largest.
-_POOL_COUNTS = {Standing.RESPONSIVE: 1, Standing.SLOW: 1, Standing.UNTESTED: 2, Standing.FAILING: 3}
-_SLOW_OR_FAILING = frozenset((Standing.SLOW, Standing.FAILING))
+_POOL_COUNTS = {
+    EndpointStanding.RESPONSIVE: 1,
+    EndpointStanding.SLOW: 1,
+    EndpointStanding.UNTESTED: 2,
+    EndpointStanding.FAILING: 3,
+}
+_SLOW_OR_FAILING = frozenset((EndpointStanding.SLOW, EndpointStanding.FAILING))
 
 
-class Holder(NamedTuple):
+class CapacityHolder(NamedTuple):
     """One tenant's endpoints of one standing."""
 
     tenant: str
-    standing: Standing
+    standing: EndpointStanding
 
 
 def headroom(free: int, held: int, reserve: int, few: int) -> int:
@@ -71,20 +76,20 @@ class Shares:
         self._sizes = [max(1, capacity * quarters // 4) for quarters in (4, 3, 2)]
         self._free = list(self._sizes)
         self._reserves = [size // 4 for size in self._sizes]
-        self._held: dict[Holder, int] = {}
+        self._held: dict[CapacityHolder, int] = {}
         self._held_by_slow_or_failing = 0
 
-    def held(self, holder: Holder) -> int:
+    def held(self, holder: CapacityHolder) -> int:
         return self._held.get(holder, 0)
 
-    def free(self, standing: Standing = Standing.RESPONSIVE) -> int:
+    def free(self, standing: EndpointStanding = EndpointStanding.RESPONSIVE) -> int:
         """Return the units that all tenants' endpoints of this standing may take together."""
         units = min(self._free[: _POOL_COUNTS[standing]])
         if standing in _SLOW_OR_FAILING and self.has_several_tenants:
             units = min(units, headroom(self._free[0], self._held_by_slow_or_failing, self._reserves[0], self._few))
         return max(0, units)
 
-    def headroom(self, holder: Holder, *, is_proven: bool = True) -> int:
+    def headroom(self, holder: CapacityHolder, *, is_proven: bool = True) -> int:
         """Return how many more units the holder may take. `is_proven` says that its tenant is known to be quick."""
         units = self.free(holder.standing)
         if not self.has_several_tenants:
@@ -100,7 +105,7 @@ class Shares:
                 units = min(units, headroom(self._free[pool], held, left_for_others, 1))
         return units
 
-    def add(self, holder: Holder, units: int) -> None:
+    def add(self, holder: CapacityHolder, units: int) -> None:
         """Record that the holder has taken units, or has returned them if the number is negative."""
         for pool in range(_POOL_COUNTS[holder.standing]):
             self._free[pool] -= units

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import Any
 
-from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.routing_warnings import EndpointRouting
 from relay.domain.events.operational import NOTICE_TYPE, RESERVED_PREFIX, SVIX_PREFIX, OperationalType
 from relay.domain.events.routing import ALL, matching_patterns
 
@@ -50,7 +50,7 @@ def operational_patterns(event_types: Sequence[str]) -> list[str]:
     return [pattern for pattern in event_types if pattern in _OPERATIONAL_PATTERNS or pattern.startswith(SVIX_PREFIX)]
 
 
-def subscription_warnings(endpoint: Subscriber, events: OperationalEvents) -> list[str]:
+def subscription_warnings(endpoint: EndpointRouting, events: OperationalEvents) -> list[str]:
     """Warn about a subscription that does not do what it seems to."""
     warnings = []
     has_notices = NOTICE_TYPE in endpoint.event_types

@@ -43,21 +43,21 @@ class Retries(NamedTuple):
     seconds: float
 
 
-class Outlook(NamedTuple):
+class ExpectedRetries(NamedTuple):
     """The retries of an endpoint's events. `of_vendors` is the same unless vendors' events have their own policy."""
 
     usual: Retries
     of_vendors: Retries
 
 
-class Advice(NamedTuple):
+class RetryAdvice(NamedTuple):
     """The endpoint options to send instead, and the retries that they give.
 
     `undoes_request` means that the options only restore the previous settings.
     """
 
     options: dict[str, Any]
-    outlook: Outlook
+    outlook: ExpectedRetries
     undoes_request: bool = False
 
 
@@ -71,13 +71,13 @@ class RetryWarning:
         ended_by: The name of the limit that ends the retries first.
     """
 
-    before: Outlook
-    after: Outlook
+    before: ExpectedRetries
+    after: ExpectedRetries
     is_shorter: bool
     is_shorter_for_vendors: bool
     unused: str | None
     ended_by: str
-    advice: Advice | None = None
+    advice: RetryAdvice | None = None
 
 
 def check_retries(
@@ -102,7 +102,7 @@ def check_retries(
             if after.retry != before.retry:
                 changed = {"retry": advised.retry, **changed}
             undoes_request = (advised.retry, advised.max_age_seconds) == (before.retry, before.max_age_seconds)
-            return replace(warning, advice=Advice(changed, comparison.outlook(advised), undoes_request))
+            return replace(warning, advice=RetryAdvice(changed, comparison.outlook(advised), undoes_request))
     return warning
 
 
@@ -124,9 +124,9 @@ class _Comparison:
             return policy.for_vendors or policy
         return policy
 
-    def outlook(self, config: EndpointConfig) -> Outlook:
+    def outlook(self, config: EndpointConfig) -> ExpectedRetries:
         usual, of_vendors = self.policy(config), self.policy(config, for_vendors=self.gets_vendors)
-        return Outlook(_retries(usual, config.max_age_seconds), _retries(of_vendors, config.max_age_seconds))
+        return ExpectedRetries(_retries(usual, config.max_age_seconds), _retries(of_vendors, config.max_age_seconds))
 
     def compare(self, before: EndpointConfig, after: EndpointConfig) -> RetryWarning | None:
         """Return the warning about a change, without advice, or None if the change needs no warning."""

@@ -94,7 +94,7 @@ def vendor_keys(source_id: UUID, id_from: str, key: str, hook: str) -> list[tupl
     return [(shared, digest), (shared, ANY_CONTENT), (f"{shared} {digest.hex()}", ANY_CONTENT)]
 
 
-def fingerprint(event_type: str, payload_sha256: bytes, channels: Collection[str] = ()) -> bytes:
+def content_fingerprint(event_type: str, payload_sha256: bytes, channels: Collection[str] = ()) -> bytes:
     """Return a 32-byte hash of a request's event type and body, followed by a hash of its channels, if it has any.
 
     The same JSON with different whitespace or key order has a different hash. Raise `ValueError` unless

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import lru_cache
 
-from relay.domain.endpoints.flow import HEARTBEAT_PREFIX, Producer, Subscriber
+from relay.domain.endpoints.routing_warnings import HEARTBEAT_PREFIX, EndpointRouting, SourceRouting
 from relay.domain.events.routing import ALL, matching_patterns
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
@@ -44,7 +44,7 @@ class SeenType:
 class Handler:
     """An endpoint that has this source or none. Its state is left out, because a pause loses no handler."""
 
-    settings: Subscriber
+    settings: EndpointRouting
     created_at: datetime
     removed_at: datetime | None = None
 
@@ -64,9 +64,9 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     # A heartbeat source only shows that a job still runs, so it needs no handler.
     if routing is None or routing.type_prefix == HEARTBEAT_PREFIX:
         return {}
-    producer, solver = Producer(routing.source, routing.type_prefix), Solver(MAX_STEPS)
+    source_routing, solver = SourceRouting(routing.source, routing.type_prefix), Solver(MAX_STEPS)
     present = [handler for handler in routing.handlers if handler.removed_at is None]
-    working = [handler for handler in present if handler.settings.receives(producer, solver)]
+    working = [handler for handler in present if handler.settings.receives(source_routing, solver)]
 
     # Each of these is a set of type patterns, such as `stripe.invoice.*`.
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}

@@ -135,8 +135,8 @@ class RetentionMeasured(TelemetryEvent):
 # Broker events.
 
 
-@telemetry_event(WARNING)
-class BrokerStrangersFound(TelemetryEvent):
+@telemetry_event(WARNING, log_name="broker_strangers_found")
+class UnknownBrokerEntriesFound(TelemetryEvent):
     """The broker's stream contained deliveries that are not in this database.
 
     This means that another Relay installation uses or used the same stream. Installations that share a stream consume

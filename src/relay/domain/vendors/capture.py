@@ -1,10 +1,10 @@
 """Record the parts of a verified vendor request that `signing` needs to repeat it for a handler.
 
-The result is an `Original`, which is stored with the event. Every header is kept, except cookies, a proxy's headers,
-possible passwords, and values that contain the source's secret or its URL's token. Those are "withheld": only their
-names are kept.
+The result is an `OriginalRequest`, which is stored with the event. Every header is kept, except cookies, a proxy's
+headers, possible passwords, and values that contain the source's secret or its URL's token. Those are "withheld": only
+their names are kept.
 
-A `Scheme` is one way of signing. A signature that Relay can compute again is not stored. Any other is a "proof", which
+A `Scheme` is one way of signing. A signature that Relay can compute again is not stored. Any other is "opaque", and
 is stored with the hash of the body that it covers.
 """
 
@@ -21,9 +21,9 @@ from msgspec.structs import replace
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import is_reserved
 from relay.domain.vendors.header_names import HeaderKind, header_kind
-from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
+from relay.domain.vendors.keys import STANDARD_PREFIX, secret_fingerprint
 from relay.domain.vendors.options import VendorOptions
-from relay.domain.vendors.original import BodySignature, Original
+from relay.domain.vendors.original import BodySignature, OriginalRequest
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Scheme
 from relay.domain.vendors.spelling import by_lowercase, usual_spelling
@@ -54,18 +54,18 @@ _FORMAT_BY_LENGTH = {
 }
 
 
-def original_of_test(options: VendorOptions, request: VendorRequest) -> Original:
+def original_of_test(options: VendorOptions, request: VendorRequest) -> OriginalRequest:
     """Describe the unsigned request of a test event."""
     return replace(capture_unsigned(options, request), is_test=True)
 
 
-def capture_unsigned(options: VendorOptions, request: VendorRequest) -> Original:
+def capture_unsigned(options: VendorOptions, request: VendorRequest) -> OriginalRequest:
     return _capture_headers(options, request, (), ())
 
 
 def capture(
     options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
-) -> Original:
+) -> OriginalRequest:
     """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
     verified, recomputable_headers = [], []
     for candidate in options.schemes:
@@ -83,17 +83,19 @@ def capture(
             account_secrets = parts
     original = _capture_headers(options, request, recomputable_headers, all_parts)
     body_signatures = _find_body_signatures(original, request.body, secret)
-    proofs = tuple((name, value) for name, value in original.proofs if name not in body_signatures)
+    opaque_signatures = tuple(
+        (name, value) for name, value in original.opaque_signatures if name not in body_signatures
+    )
     accounts = []
     for part in account_secrets:
         has_signed = part == secret or _verifies(scheme, request, part, now)
-        accounts.append((fingerprint(part), has_signed))
+        accounts.append((secret_fingerprint(part), has_signed))
     return replace(
         original,
         layouts={used.header: used.layout(request) for used in verified},
         body_signatures=tuple(body_signatures.values()),
-        proofs=proofs,
-        body_sha256=original.body_sha256 if proofs else b"",
+        opaque_signatures=opaque_signatures,
+        body_sha256=original.body_sha256 if opaque_signatures else b"",
         has_standard_secret=secret.startswith(STANDARD_PREFIX),
         accounts=tuple(accounts),
     )
@@ -106,7 +108,7 @@ def _verifies(scheme: Scheme, request: VendorRequest, secret: str, now: float) -
 
 def _capture_headers(
     options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
-) -> Original:
+) -> OriginalRequest:
     """Choose the headers to keep. Leave out those named in `skipped`, and those that reveal any of the `secrets`."""
     url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]
     searched = [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
@@ -123,7 +125,7 @@ def _capture_headers(
         size = len(name) + len(value.encode()) + 4  # The colon, the space and the line ending take four bytes.
         candidates.append((is_undeclared, size, name, value, kind))
     headers: list[tuple[str, str]] = []
-    proofs: list[tuple[str, str]] = []
+    opaque_signatures: list[tuple[str, str]] = []
     bytes_left = MAX_BYTES
     # The declared headers come first, and then the shortest.
     for is_undeclared, size, name, value, kind in sorted(candidates)[:MAX_HEADERS]:
@@ -131,16 +133,16 @@ def _capture_headers(
             continue
         bytes_left -= size
         if kind is HeaderKind.PROOF or (is_undeclared and _JWT.match(value)):
-            proofs.append((name, value))
+            opaque_signatures.append((name, value))
         else:
             headers.append((name, value))
-    passed = {*dict(headers), *dict(proofs), *skipped, *read_tokens(options, request)}
-    return Original(
+    passed = {*dict(headers), *dict(opaque_signatures), *skipped, *read_tokens(options, request)}
+    return OriginalRequest(
         options.provider.name,
         tuple(headers),
-        has_omitted_headers=len(headers) + len(proofs) < len(candidates),
-        proofs=tuple(proofs),
-        body_sha256=hashlib.sha256(request.body).digest() if proofs else b"",
+        has_omitted_headers=len(headers) + len(opaque_signatures) < len(candidates),
+        opaque_signatures=tuple(opaque_signatures),
+        body_sha256=hashlib.sha256(request.body).digest() if opaque_signatures else b"",
         spellings=_unusual_spellings(request, passed.difference(options.spellings)),
         withheld=_withheld(request, passed),
     )
@@ -168,11 +170,11 @@ def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
     return tuple(name[:_MAX_NAME_LENGTH] for name in names[:MAX_WITHHELD])
 
 
-def _find_body_signatures(original: Original, body: bytes, secret: str) -> dict[str, BodySignature]:
-    """Find the proofs that Relay can compute. This hashes the body at most once for each algorithm."""
+def _find_body_signatures(original: OriginalRequest, body: bytes, secret: str) -> dict[str, BodySignature]:
+    """Find the signatures that Relay can compute after all. This hashes the body at most once for each algorithm."""
     digests: dict[str, bytes] = {}
     signatures = {}
-    for name, value in original.proofs:
+    for name, value in original.opaque_signatures:
         match = _BODY_SIGNATURE.fullmatch(value)
         if match is None or len(match["digest"]) not in _FORMAT_BY_LENGTH:
             continue

@@ -2,7 +2,7 @@
 
 `Provider` explains all the fields. The common ones are:
 
-- `checked`: the reference against which the scheme was checked, such as the vendor's library.
+- `checked_against`: the reference for the signature scheme, such as the vendor's library.
 - `retries`: the vendor's own retry policy.
 - `types` and `ids`: where to find an event's type and ID. The first entry that is present is used. `ids` is set only if
   the value is known to differ between events, because events with the same ID are treated as duplicates.
@@ -31,7 +31,7 @@ from relay.domain.vendors.timestamps import MILLISECONDS, RFC_3339
 STANDARD = Provider(
     name="standard",
     title="Standard Webhooks",
-    checked="Library",
+    checked_against="Library",
     retries="Svix: for 28 hours",
     url_help="Paste the URL as the endpoint URL at any vendor that uses Standard Webhooks or Svix.",
     secret_name="signing secret",
@@ -64,7 +64,7 @@ _NO_CONTENT = Reply(headers=(("content-type", "application/json"),), status=204)
 def _vendor(title: str, *schemes: Scheme, secret_name: str = "signing secret", **fields: Any) -> Provider:
     """Declare a vendor. Its name is its title in lowercase."""
     defaults: dict[str, Any] = {
-        "checked": "Library",
+        "checked_against": "Library",
         "url_help": f"Paste the URL in the webhook settings at {title}.",
         "secret_help": f"Use the same {secret_name} as in the webhook settings at {title}.",
     }
@@ -86,7 +86,7 @@ CATALOG = (
     _like(
         BASIC,
         "Chargebee",
-        checked="Library for the body, third parties for the authentication",
+        checked_against="Library for the body, third parties for the authentication",
         retries="For about 3 days",
         types=("body:event_type",),
         ids=("body:id",),
@@ -117,7 +117,7 @@ CATALOG = (
         # Each of an account's keys has its own header.
         *(Hmac(f"x-docusign-signature-{number}", encoding="base64") for number in range(1, 5)),
         secret_name="HMAC key",
-        checked="Documentation",
+        checked_against="Documentation",
         types=("body:event",),
     ),
     _vendor(
@@ -148,7 +148,7 @@ CATALOG = (
         secret_name="client secret",
         secret_help="Copy the client secret of your HubSpot app.",
         retries="10 times",
-        checked="Test vector",
+        checked_against="Test vector",
     ),
     _vendor("LINE", Hmac("x-line-signature", encoding="base64"), secret_name="channel secret"),
     _like(STANDARD, "Lithic", types=("body:event_type",)),
@@ -158,13 +158,13 @@ CATALOG = (
         ApiKey("authorization"),
         secret_name="authentication secret",
         url_help="In Okta, create an event hook with the URL, and use Authorization as its authentication field.",
-        checked="Documentation",
+        checked_against="Documentation",
         retries="Once, and not after a 4xx",
         ids=("body:eventId",),
         challenge="header:x-okta-verification-challenge",
         challenge_response="json:verification",
     ),
-    _like(STANDARD, "OpenAI", checked="Test vector", retries="Yes"),
+    _like(STANDARD, "OpenAI", checked_against="Test vector", retries="Yes"),
     _vendor(
         "PagerDuty",
         Hmac("x-pagerduty-signature", prefix="v1=", lists_signatures=True),
@@ -175,7 +175,7 @@ CATALOG = (
     _like(
         BASIC,
         "Postmark",
-        checked="Documentation",
+        checked_against="Documentation",
         retries="Inbound email: 10 times in about 10 hours",
         types=("body:RecordType", "inbound"),
         former_types=("body:RecordType",),
@@ -194,14 +194,14 @@ CATALOG = (
         "Segment",
         Hmac("x-signature", algorithm="sha1"),
         secret_name="shared secret",
-        checked="Source code",
+        checked_against="Source code",
         types=("body:type",),
     ),
     _vendor(
         "Sentry",
         Hmac("sentry-hook-signature"),
         secret_name="client secret",
-        checked="Source code",
+        checked_against="Source code",
         retries="A retry has a new ID, so it can become a second event",
         types=("header:sentry-hook-resource body:action", "header:sentry-hook-resource"),
         ids=("header:request-id",),
@@ -213,14 +213,14 @@ CATALOG = (
         Hmac("x-square-hmacsha256-signature", "{url}{body}", encoding="base64"),
         also_signs=(Hmac("x-square-signature", "{url}{body}", algorithm="sha1", encoding="base64"),),
         secret_name="signature key",
-        checked="Test vector",
+        checked_against="Test vector",
         types=("body:type",),
         ids=("body:event_id",),
     ),
     _vendor(
         "Tailscale",
         _timestamped("tailscale-webhook-signature"),
-        checked="Sample code",
+        checked_against="Sample code",
         retries="Yes",
         has_unique_bodies=True,
     ),
@@ -250,7 +250,7 @@ CATALOG = (
             tolerance_seconds=RETRY_TOLERANCE_SECONDS,
         ),
         url_help="Once the secret is set, create an EventSub subscription with the URL as its callback.",
-        checked="Source code",
+        checked_against="Source code",
         types=("header:twitch-eventsub-message-type header:twitch-eventsub-subscription-type",),
         ids=("header:twitch-eventsub-message-id",),
         signed_handshake=handshakes.twitch_callback_verification,
@@ -258,7 +258,7 @@ CATALOG = (
     _vendor(
         "WooCommerce",
         Hmac("x-wc-webhook-signature", encoding="base64"),
-        checked="Source code",
+        checked_against="Source code",
         retries="No. It disables a webhook after repeated failures.",
         # X-WC-Webhook-Delivery-ID is not an ID: all of a webhook's events in one second share it.
         types=("header:x-wc-webhook-topic",),
@@ -278,7 +278,7 @@ CATALOG = (
         secret_name="client secret or consumer secret",
         url_help="Once the secret is set, register the URL as your X app's webhook.",
         secret_help="Copy your X app's OAuth 2.0 client secret, or its OAuth 1.0 consumer secret.",
-        checked="Sample code for the handshake, third parties for the signature",
+        checked_against="Sample code for the handshake, third parties for the signature",
         # `event_uuid` is not known to differ between the events about one post.
         types=("body:data.event_type",),
         former_types=(),

@@ -49,7 +49,7 @@ def stripe_secrets(text: str) -> list[str]:
     return _BEFORE_STRIPE_SECRET.split(text, MAX_STRIPE_SECRETS - 1)
 
 
-def fingerprint(secret: str) -> str:
+def secret_fingerprint(secret: str) -> str:
     """Return a label that tells the secrets in a list apart. It is too short to reveal one."""
     return hmac.digest(secret.encode(), b"fingerprint", "sha256")[:4].hex()
 

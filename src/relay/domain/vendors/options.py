@@ -119,12 +119,13 @@ def find_provider(name: str) -> Provider:
         return PROVIDERS[name]
     similar = get_close_matches(name[:64].lower(), PROVIDERS, n=1, cutoff=0.8)
     suggestion = f" (did you mean {similar[0]}?)" if similar else ""
+    listed = sorted(vendor.name for vendor in PROVIDERS.values() if vendor.checked_against)
     raise InvalidOption(
         "provider",
         f"unknown provider{suggestion}. For an unlisted vendor, "
         "use standard (Standard Webhooks or Svix), hmac (a signature in a header), basic (a password), "
         "api_key (a key in a header) or token (only a secret URL), and set type_prefix to the vendor's name. "
-        f"The listed vendors are {', '.join(sorted(vendor.name for vendor in PROVIDERS.values() if vendor.checked))}",
+        f"The listed vendors are {', '.join(listed)}",
     )
 
 

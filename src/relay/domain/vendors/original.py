@@ -40,8 +40,8 @@ class BodySignature(Struct, frozen=True):
     encoding: str
 
 
-class Original(Struct, frozen=True, omit_defaults=True):
-    """A description of a vendor's request. The field names are part of the stored format."""
+class OriginalRequest(Struct, frozen=True, omit_defaults=True):
+    """A description of a vendor's request. The encoded field names are part of the stored format."""
 
     provider: str
     headers: Headers = ()
@@ -51,7 +51,7 @@ class Original(Struct, frozen=True, omit_defaults=True):
     layouts: dict[str, Layout] = {}
     body_signatures: tuple[BodySignature, ...] = ()
     # The signatures and digests that Relay cannot compute, and the SHA-256 of the body that they cover.
-    proofs: Headers = ()
+    opaque_signatures: Headers = msgspec.field(default=(), name="proofs")
     body_sha256: bytes = b""
     # Whether the secret that signed the request started with `whsec_`.
     has_standard_secret: bool = False
@@ -66,14 +66,14 @@ class Original(Struct, frozen=True, omit_defaults=True):
     encrypted_tokens: bytes = b""
 
 
-_decode = msgspec.json.Decoder(Original).decode
+_decode = msgspec.json.Decoder(OriginalRequest).decode
 
 
-def original_as_headers(original: Original | None) -> Headers:
+def original_as_headers(original: OriginalRequest | None) -> Headers:
     return () if original is None else ((HEADER, msgspec.json.encode(original).decode()),)
 
 
-def find_original(forwarded: Iterable[tuple[str, str]]) -> Original | None:
+def find_original(forwarded: Iterable[tuple[str, str]]) -> OriginalRequest | None:
     """Return None for an event that came from no vendor, or that a version before 0.5.0 stored."""
     for name, value in forwarded:
         if name == HEADER and value:
@@ -94,4 +94,6 @@ def without_signatures(forwarded: Iterable[tuple[str, str]]) -> Headers:
     others = tuple((name, value) for name, value in stored if name != HEADER)
     if original is None:
         return others
-    return others + original_as_headers(msgspec.structs.replace(original, proofs=(), accounts=(), encrypted_tokens=b""))
+    return others + original_as_headers(
+        msgspec.structs.replace(original, opaque_signatures=(), accounts=(), encrypted_tokens=b"")
+    )

@@ -10,7 +10,7 @@ from enum import StrEnum
 from msgspec import Struct
 
 from relay.domain.auth.secret import Secret
-from relay.domain.vendors.original import Original
+from relay.domain.vendors.original import OriginalRequest
 
 
 class Rejection(StrEnum):
@@ -106,7 +106,7 @@ class VendorEvent(Struct, frozen=True):
     subject: str | None = None
     ordering_key: str | None = None
     # The parts of the request that Relay needs to sign it again for a handler.
-    original: Original | None = None
+    original: OriginalRequest | None = None
     # The forwarded headers that hold a credential. They are encrypted before they are stored in `original`.
     tokens: dict[str, Secret] = {}
 

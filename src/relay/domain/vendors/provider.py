@@ -24,7 +24,7 @@ class Provider:
     name: str
     title: str
     # For the reference page: how Relay's implementation of the scheme was checked. Empty for a generic provider.
-    checked: str = ""
+    checked_against: str = ""
     # For the reference page: whether and how the vendor retries a failed request.
     retries: str = "Unknown"
     # Sentences that say where to paste the ingest URL, and where to find the secret.

@@ -1,6 +1,6 @@
 """The providers that a source can have. To support another vendor, add one declaration to `catalog`.
 
-`Provider` explains the fields. `checked` says what the signature scheme was checked against, and `retries` describes
+`Provider` explains the fields. `checked_against` names the reference for the scheme, and `retries` describes
 the vendor's own retries. `types` and `ids` say where a request carries the event's type and ID: the first entry
 that is present is used. An entry of `types` can have several parts, separated by spaces.
 """
@@ -36,7 +36,7 @@ _DECLARATIONS = (
     Provider(
         name="stripe",
         title="Stripe",
-        checked="Library",
+        checked_against="Library",
         retries="For 3 days",
         url_help="In Stripe's Workbench > Webhooks, paste the URL into your destination. A new one has a new secret.",
         secret_name="signing secret",
@@ -54,7 +54,7 @@ _DECLARATIONS = (
     Provider(
         name="github",
         title="GitHub",
-        checked="Library",
+        checked_against="Library",
         retries="No",
         url_help="In GitHub, open Settings > Webhooks, paste the URL as the payload URL, and choose application/json.",
         secret_name="webhook secret",
@@ -75,7 +75,7 @@ _DECLARATIONS = (
     Provider(
         name="gitlab",
         title="GitLab",
-        checked="Source code",
+        checked_against="Source code",
         retries="No. GitLab.com suspends a webhook after 4 failures.",
         url_help="In your GitLab project or group, open Settings > Webhooks, edit or add a webhook, and paste the URL.",
         secret_name="signing token or secret token",
@@ -89,7 +89,7 @@ _DECLARATIONS = (
     Provider(
         name="shopify",
         title="Shopify",
-        checked="Library",
+        checked_against="Library",
         retries="8 times in 4 hours",
         url_help="In Shopify, paste the URL under Settings > Notifications > Webhooks, or in your app's subscription.",
         secret_name="signing secret",
@@ -115,7 +115,7 @@ _DECLARATIONS = (
     Provider(
         name="slack",
         title="Slack",
-        checked="Library",
+        checked_against="Library",
         retries="3 times in about 6 minutes, and only events",
         url_help="Once the secret is set, paste the URL as the request URL in your Slack app's Event Subscriptions.",
         reply_help=(
@@ -138,7 +138,7 @@ _DECLARATIONS = (
     Provider(
         name="twilio",
         title="Twilio",
-        checked="Library",
+        checked_against="Library",
         retries="Not after a 503, unless you append `#rc=5&rp=all` to the URL",
         url_help=(
             "In the Twilio Console, paste the URL as a messaging webhook or status callback, with HTTP POST. "
@@ -157,7 +157,7 @@ _DECLARATIONS = (
     Provider(
         name="zoom",
         title="Zoom",
-        checked="Library",
+        checked_against="Library",
         retries="After 5, 20 and 60 minutes",
         url_help="Once the secret is set, paste the URL in your Zoom app's event subscription, and validate it.",
         secret_name="secret token",
@@ -179,7 +179,7 @@ _DECLARATIONS = (
     Provider(
         name="meta",
         title="Meta",
-        checked="Documentation",
+        checked_against="Documentation",
         retries="For 36 hours",
         url_help="In your Meta app, open Webhooks, paste the URL as the callback URL, and enter the verify token.",
         secret_name="app secret",
@@ -194,7 +194,7 @@ _DECLARATIONS = (
     Provider(
         name="paddle",
         title="Paddle",
-        checked="Library",
+        checked_against="Library",
         retries="60 times in 3 days",
         url_help="In Paddle, open Developer tools > Notifications, edit or add a destination, and paste the URL.",
         secret_name="secret key",
@@ -207,7 +207,7 @@ _DECLARATIONS = (
     Provider(
         name="linear",
         title="Linear",
-        checked="Library",
+        checked_against="Library",
         retries="After 1 minute, 1 hour and 6 hours",
         url_help="In Linear, open Settings > API, edit or add a webhook, and paste the URL.",
         secret_name="signing secret",
@@ -228,7 +228,7 @@ _DECLARATIONS = (
     Provider(
         name="sendgrid",
         title="SendGrid",
-        checked="Library",
+        checked_against="Library",
         retries="For 24 hours",
         url_help="In SendGrid, open Settings > Mail Settings > Event Webhooks, and paste the URL as the post URL.",
         secret_name="verification key",

@@ -36,14 +36,14 @@ _WRONG_SECRET = (
 )
 
 
-class Copy(msgspec.Struct, frozen=True):
+class RequestCopy(msgspec.Struct, frozen=True):
     """One arrival of a request."""
 
     received_at: datetime
     request: KeptRequest
 
-    def with_body(self, body: bytes) -> Copy:
-        return Copy(self.received_at, msgspec.structs.replace(self.request, body=body))
+    def with_body(self, body: bytes) -> RequestCopy:
+        return RequestCopy(self.received_at, msgspec.structs.replace(self.request, body=body))
 
 
 def event_headers(options: VendorOptions, request: KeptRequest) -> tuple[tuple[bytes, bytes], ...]:
@@ -59,7 +59,7 @@ def event_headers(options: VendorOptions, request: KeptRequest) -> tuple[tuple[b
     return tuple(sorted(headers, key=lambda header: header[0]))
 
 
-def fingerprint(options: VendorOptions, request: KeptRequest, scope: str) -> bytes:
+def repeat_fingerprint(options: VendorOptions, request: KeptRequest, scope: str) -> bytes:
     """Return a hash that the copies of a request share, as long as `scope` is the same too."""
     parts = (scope, request.target, event_headers(options, request), hashlib.sha256(request.body).digest())
     return hashlib.sha256(msgspec.msgpack.encode(parts)).digest()
@@ -67,7 +67,7 @@ def fingerprint(options: VendorOptions, request: KeptRequest, scope: str) -> byt
 
 def stored_fingerprint(options: VendorOptions, request: KeptRequest, cause: Rejection) -> bytes:
     """Keep unsigned and stale copies apart, so that they neither hide nor renew the warning about a wrong secret."""
-    return fingerprint(options, request, "secret" if cause in _WRONG_SECRET else "other")
+    return repeat_fingerprint(options, request, "secret" if cause in _WRONG_SECRET else "other")
 
 
 def max_repeats(request: KeptRequest, size_limit: int) -> int:
@@ -76,16 +76,16 @@ def max_repeats(request: KeptRequest, size_limit: int) -> int:
     return min(MAX_REPEATS, MAX_VERIFIED_BYTES // max(1, size_limit if is_compressed else len(request.body)))
 
 
-def add_repeat(repeats: Sequence[Copy], new: NewRejection) -> Sequence[Copy] | None:
+def add_repeat(repeats: Sequence[RequestCopy], new: NewRejection) -> Sequence[RequestCopy] | None:
     """Return the repeats with this one among them, or None if it does not fit."""
-    repeat = Copy(new.received_at, new.request).with_body(b"")
+    repeat = RequestCopy(new.received_at, new.request).with_body(b"")
     if any(earlier.request == repeat.request for earlier in repeats):
         return repeats
     added = [*repeats, repeat]
     return added if len(added) <= new.max_repeats and size_of(added) <= MAX_REPEAT_BYTES else None
 
 
-def size_of(repeats: Sequence[Copy]) -> int:
+def size_of(repeats: Sequence[RequestCopy]) -> int:
     return sum(repeat.request.size for repeat in repeats)
 
 

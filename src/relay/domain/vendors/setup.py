@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from relay.domain.endpoints.flow import HEARTBEAT_PREFIX, Producer, Subscriber
+from relay.domain.endpoints.routing_warnings import HEARTBEAT_PREFIX, EndpointRouting, SourceRouting
 from relay.domain.events.routing import ALL
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
@@ -47,13 +47,15 @@ class Setup:
 def review_setup(source: Document, endpoints: Document, now: datetime | None = None) -> Setup:
     """Review a vendor source, given the first page of its tenant's endpoints."""
     provider = PROVIDERS[source["provider"]]
-    # `Producer` and `Subscriber` are the source and an endpoint. The solver checks whether a filter can match.
-    producer = Producer(source["name"], source["type_prefix"] or provider.name, provider.name)
+    # The solver checks whether a filter can match.
+    source_routing = SourceRouting(source["name"], source["type_prefix"] or provider.name, provider.name)
     solver = Solver(MAX_STEPS)
-    subscribers = [endpoint for endpoint in endpoints["data"] if read_subscriber(endpoint).receives(producer, solver)]
+    subscribers = [
+        endpoint for endpoint in endpoints["data"] if read_endpoint_routing(endpoint).receives(source_routing, solver)
+    ]
     is_partial = endpoints["next_cursor"] is not None
     status = source_status(source, now, is_unreceived=not subscribers and not is_partial)
-    return Setup(provider, status, producer.start + ALL, subscribers, is_partial)
+    return Setup(provider, status, source_routing.start + ALL, subscribers, is_partial)
 
 
 def source_status(source: Document, now: datetime | None = None, *, is_unreceived: bool = False) -> Status:
@@ -88,6 +90,8 @@ def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> boo
     return all(rejected_at > datetime.fromisoformat(event["at"]) for event in accepted if event)
 
 
-def read_subscriber(endpoint: Document) -> Subscriber:
+def read_endpoint_routing(endpoint: Document) -> EndpointRouting:
     """Read an endpoint from the API, which has fewer fields in earlier releases."""
-    return Subscriber(**{field.name: endpoint[field.name] for field in fields(Subscriber) if field.name in endpoint})
+    return EndpointRouting(
+        **{field.name: endpoint[field.name] for field in fields(EndpointRouting) if field.name in endpoint}
+    )

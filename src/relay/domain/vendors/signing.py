@@ -1,8 +1,8 @@
 """Build the request that a vendor would have sent to a handler.
 
-The event's stored `Original` describes the vendor's request, and each `Scheme` is one of the vendor's ways of signing.
-With a shared secret, Relay signs again, with the time, URL and body of this attempt. A signature that only the vendor
-can compute (a "proof") is passed on as it came, so it needs the same body.
+The event's stored `OriginalRequest` describes the vendor's request, and each `Scheme` is one of the vendor's ways of
+signing. With a shared secret, Relay signs again, with the time, URL and body of this attempt. A signature that only the
+vendor can compute is passed on as it came, so it needs the same body.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import QUERY_HEADER, encode_header_id, vendor_headers
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 from relay.domain.events.type_from import TypeHeader
-from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
+from relay.domain.vendors.keys import STANDARD_PREFIX, secret_fingerprint
 from relay.domain.vendors.options import VendorOptions
-from relay.domain.vendors.original import Headers, Original, find_original
+from relay.domain.vendors.original import Headers, OriginalRequest, find_original
 from relay.domain.vendors.passwords import PlainSecret
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, Scheme
@@ -103,7 +103,7 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     `secrets` are the source's, newest first. `headers` are the others that will be sent, including `Content-Type`.
     `body_sha256` saves hashing the body again. `token_key` decrypts the event's token headers.
     """
-    original = find_original(forwarded) or Original(options.provider.name)
+    original = find_original(forwarded) or OriginalRequest(options.provider.name)
     if original.provider != options.provider.name:
         raise CannotSign("the event came from an earlier source with the same name, but another provider")
     keys = _select_secrets(options, original, secrets)
@@ -117,12 +117,12 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     if original.has_omitted_headers:
         passed.update([HEADERS_OMITTED])
 
-    # Sign the request as it will be sent. A proof is a signature that only the vendor can compute.
+    # Sign the request as it will be sent.
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
     sent |= {name.lower(): value for name, value in headers} | passed
-    is_same_body = original.proofs and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
-    proofs = dict(original.proofs) if is_same_body else {}
-    pairs = [(name.encode(), value.encode()) for name, value in (sent | proofs).items()]
+    is_same_body = original.opaque_signatures and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
+    opaque_signatures = dict(original.opaque_signatures) if is_same_body else {}
+    pairs = [(name.encode(), value.encode()) for name, value in (sent | opaque_signatures).items()]
     for scheme in schemes:
         url, body = scheme.refresh(VendorRequest("POST", url, pairs, body), now)
     request = VendorRequest("POST", url, pairs, body)
@@ -131,13 +131,13 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     for scheme in further_schemes + schemes:
         authentication.update(scheme.sign(request, keys, now, original.layouts.get(scheme.header, USUAL_LAYOUT)))
     if keys and not schemes and not original.is_test:
-        schemes = _passed_on(options, original, proofs)
-        authentication = {scheme.header: proofs[scheme.header] for scheme in schemes}
+        schemes = _passed_on(options, original, opaque_signatures)
+        authentication = {scheme.header: opaque_signatures[scheme.header] for scheme in schemes}
 
     # Separate the authentication, with the headers that it covers, from the other headers.
     covered = [name for scheme in schemes for name in scheme.signed_headers]
-    private = frozenset(authentication).difference(covered).union(proofs, tokens)
-    passed |= proofs
+    private = frozenset(authentication).difference(covered).union(opaque_signatures, tokens)
+    passed |= opaque_signatures
     authentication = {name: passed[name] for name in covered if name in passed} | authentication
     others = tuple((name, value) for name, value in passed.items() if name not in authentication)
     known, arrived = options.spellings, by_lowercase(original.spellings)
@@ -145,7 +145,7 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     return SignedRequest(url, body, tuple(authentication.items()), others, private, spellings)
 
 
-def _tokens(original: Original, key: Secret | None) -> dict[str, str]:
+def _tokens(original: OriginalRequest, key: Secret | None) -> dict[str, str]:
     if not original.encrypted_tokens:
         return {}
     if key is None:
@@ -160,7 +160,7 @@ def _tokens(original: Original, key: Secret | None) -> dict[str, str]:
     return tokens
 
 
-def _select_secrets(options: VendorOptions, original: Original, secrets: Sequence[Secret]) -> list[str]:
+def _select_secrets(options: VendorOptions, original: OriginalRequest, secrets: Sequence[Secret]) -> list[str]:
     """Return the secrets to sign with. A saved secret can be a list, with one for each of the vendor's accounts."""
     if not options.provider.needs_secret:
         return []
@@ -173,20 +173,22 @@ def _select_secrets(options: VendorOptions, original: Original, secrets: Sequenc
     return list(dict.fromkeys(selected))
 
 
-def _of_same_account(secrets: list[str], original: Original) -> list[str]:
+def _of_same_account(secrets: list[str], original: OriginalRequest) -> list[str]:
     """Return the secrets in a list that signed the event, or else those that have replaced them."""
     if not original.accounts:
         return secrets
     has_signed = dict(original.accounts)
-    if same := [secret for secret in secrets if has_signed.get(fingerprint(secret))]:
+    if same := [secret for secret in secrets if has_signed.get(secret_fingerprint(secret))]:
         return same
-    new = [secret for secret in secrets if fingerprint(secret) not in has_signed]
+    new = [secret for secret in secrets if secret_fingerprint(secret) not in has_signed]
     in_same_place = [secret for secret, (_, signed) in zip(secrets, original.accounts, strict=False) if signed]
     replacements = [secret for secret in in_same_place if secret in new]
     return replacements or new
 
 
-def _select_schemes(options: VendorOptions, original: Original, secret: str, sent: Sequence[str]) -> list[Scheme]:
+def _select_schemes(
+    options: VendorOptions, original: OriginalRequest, secret: str, sent: Sequence[str]
+) -> list[Scheme]:
     """Return the schemes that the vendor used. If they are unknown or outdated, return all that fit the secret."""
     usable = [scheme for scheme in options.schemes if scheme.can_sign(secret)]
     used = [scheme for scheme in usable if scheme.header in original.layouts]
@@ -203,7 +205,7 @@ def _select_schemes(options: VendorOptions, original: Original, secret: str, sen
     return signatures or usable
 
 
-def _id_headers(options: VendorOptions, original: Original, schemes: Sequence[Scheme]) -> list[str]:
+def _id_headers(options: VendorOptions, original: OriginalRequest, schemes: Sequence[Scheme]) -> list[str]:
     """Return the headers that get the event's ID, unless the vendor's own values were kept."""
     names = [name for scheme in schemes for name in scheme.id_headers]
     if original.is_test or not (original.layouts or original.headers):
@@ -211,7 +213,7 @@ def _id_headers(options: VendorOptions, original: Original, schemes: Sequence[Sc
     return names
 
 
-def _further_schemes(options: VendorOptions, original: Original) -> list[Scheme]:
+def _further_schemes(options: VendorOptions, original: OriginalRequest) -> list[Scheme]:
     """Return the schemes of the signatures that a vendor sends besides those that Relay verifies."""
     by_header = {scheme.header: scheme for scheme in options.provider.also_signs}
     for signature in original.body_signatures:
@@ -221,14 +223,14 @@ def _further_schemes(options: VendorOptions, original: Original) -> list[Scheme]
     return list(by_header.values())
 
 
-def _passed_on(options: VendorOptions, original: Original, proofs: dict[str, str]) -> list[Scheme]:
+def _passed_on(options: VendorOptions, original: OriginalRequest, opaque_signatures: dict[str, str]) -> list[Scheme]:
     """Return the public-key schemes whose signatures are still valid, or raise `CannotSign`."""
-    schemes = [scheme for scheme in options.schemes if scheme.header in dict(original.proofs)]
+    schemes = [scheme for scheme in options.schemes if scheme.header in dict(original.opaque_signatures)]
     if not schemes:
         cause = "the event was stored without the vendor's signature"
     elif options.signs_url:
         cause = "the vendor signed the ingest URL"
-    elif not proofs:
+    elif not opaque_signatures:
         cause = "a script or decompression changed the body that the vendor signed"
     else:
         return schemes

@@ -63,7 +63,7 @@ def usual_spelling(name: str) -> str:
 def known_spellings(provider: Provider, overrides: Mapping[str, Any]) -> dict[str, str]:
     """Return a source's header spellings by lowercase name. `overrides` holds the source's validated options."""
     configured = by_lowercase(_configured_headers(overrides))
-    is_generic = not provider.checked  # Only a real vendor's provider records how its scheme was checked.
+    is_generic = not provider.checked_against  # Only a real vendor's provider records how its scheme was checked.
     if is_generic:
         # There is no vendor's documentation to follow, so the source's own spellings win.
         return _DOCUMENTED | configured | by_lowercase(_configured_auth_headers(overrides))

@@ -33,7 +33,7 @@ class ConsoleDeps:
     requests: SignedRequests
     statuses: EventStatuses
     runtime: Runtime
-    sight: Callable[[], Awaitable[ReplicationStatus]]
+    read_replication_status: Callable[[], Awaitable[ReplicationStatus]]
     """Returns the primary database's replication status, or raises `StoreUnavailable`."""
     quorum: int
     """The number of database servers that must store each event."""

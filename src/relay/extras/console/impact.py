@@ -71,7 +71,7 @@ async def load_impact(visit: PageVisit, preview: Preview, *, seconds: float = MA
     return ImpactView(as_json(impact), {tenant: uid_or(label.name, label.uid) for tenant, label in labels.items()})
 
 
-async def unseen_harm(visit: PageVisit, preview: Preview) -> ImpactView | None:
+async def impact_to_confirm(visit: PageVisit, preview: Preview) -> ImpactView | None:
     """Return a submitted form's impact if it is harmful and the user has not seen it. Call this before saving."""
     view = None if visit.form.has(SEEN) else await load_impact(visit, preview)
     return view if view and view.impact and is_harmful(view.impact) else None

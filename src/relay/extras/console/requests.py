@@ -25,9 +25,9 @@ from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.extras.console.deps import ConsoleDeps
 from relay.extras.console.feeds import MEDIA_TYPE, Feeds, Poll, ServerSentEvent, ended_stream
+from relay.extras.console.flash_messages import FLASH_PARAMETER, flash_message, with_flash
 from relay.extras.console.links import TENANT, keep_tenant, tenant_url
 from relay.extras.console.lists import FROM
-from relay.extras.console.notices import NOTICE_PARAMETER, notice, with_notice
 from relay.extras.console.rendering import render
 from relay.extras.console.sessions import (
     SESSION_SECONDS,
@@ -177,8 +177,8 @@ class PageVisit:
         markup = render(template, {**layout_context(self.request, self), **view})
         return self.with_cookie(HTMLResponse(keep_tenant(markup, self.selected_tenant), status))
 
-    def redirect_with_notice(self, path: str, code: str) -> Response:
-        return self.with_cookie(RedirectResponse(with_notice(path, code), 303))
+    def redirect_with_flash(self, path: str, code: str) -> Response:
+        return self.with_cookie(RedirectResponse(with_flash(path, code), 303))
 
     def stream(
         self, key: Hashable, poll: Poll, *, interval: float, write: Callable[[Any], Iterable[ServerSentEvent]]
@@ -260,7 +260,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "path": request.url.path,
         "version": deps.version,
         "rendered_at": deps.runtime.now().isoformat(),
-        "notice": notice(request.query_params.get(NOTICE_PARAMETER)),
+        "notice": flash_message(request.query_params.get(FLASH_PARAMETER)),
         "picker_notes": {} if visit is None else visit.picker_notes,
         "once": new_token(deps),
         "csrf": "" if visit is None else visit.visitor.form_token(visit.caller.tenant),
@@ -410,7 +410,7 @@ def _relative_url(request: Request) -> str:
 def _parameter_names(request: Request) -> Iterator[str]:
     """Yield the query parameter names to validate. The cursor parameter may repeat, so it is yielded only once."""
     names = [name for name, _ in request.query_params.multi_items()]
-    yield from (name for name in names if name not in {NOTICE_PARAMETER, FROM})
+    yield from (name for name in names if name not in {FLASH_PARAMETER, FROM})
     if FROM in names:
         yield FROM
 

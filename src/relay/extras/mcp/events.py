@@ -1,7 +1,7 @@
 """The tools that find and explain an event. Assistants see their names, parameters and docstrings.
 
 A tool reads Relay's API through `reader`. Text that Relay did not write goes under the key `untrusted`, after
-`reader.show` has masked its secrets. `reader.enter` selects a tenant, and learns which of its secrets to mask.
+`reader.redactor` has masked its secrets. `reader.enter` selects a tenant, and learns its secrets.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Annotated, Literal
 from pydantic import Field
 
 from relay.command_errors import CommandFailed
-from relay.extras.mcp.disclosure import TRUNCATED, error_code
 from relay.extras.mcp.reader import Reader
+from relay.extras.mcp.redaction import TRUNCATED, error_code
 from relay.extras.mcp.responses import (
     Cursor,
     Json,
@@ -92,11 +92,11 @@ def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
     event = _event(reader, receipt)
     if match := receipt.get("match"):
         event["match"] = {"field": match["field"], "whole": match["whole"]}
-        if reader.show.payloads and match["field"] == "payload":
+        if reader.redactor.payloads and match["field"] == "payload":
             reader.receipt(receipt["receipt_id"])  # Learn the tokens in its query.
             # The API's own excerpt can start in the middle of a secret.
             payload = reader.payload(receipt["receipt_id"]) or ""
-            event["untrusted"]["excerpt"] = reader.show.excerpt(payload, match["text"])
+            event["untrusted"]["excerpt"] = reader.redactor.excerpt(payload, match["text"])
     states = Counter(map(state_of, receipt["deliveries"]))
     not_counted = receipt["delivery_count"] - states.total()
     if not_counted > 0:
@@ -105,16 +105,16 @@ def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
 
 
 def _event(reader: Reader, receipt: ReceiptShown | ReceiptDetail) -> Json:
-    show = reader.show
+    redactor = reader.redactor
     customer = reader.describe_tenant(receipt["tenant"])
     untrusted = {
-        "event_id": show.text(receipt["event_id"]),
-        "type": show.text(receipt["type"]),
-        "source": show.text(receipt["source"]),
+        "event_id": redactor.text(receipt["event_id"]),
+        "type": redactor.text(receipt["type"]),
+        "source": redactor.text(receipt["source"]),
     }
     if customer:
-        untrusted["customer_name"] = show.text(customer["name"])
-        untrusted["customer_uid"] = show.text(customer.get("uid"))
+        untrusted["customer_name"] = redactor.text(customer["name"])
+        untrusted["customer_uid"] = redactor.text(customer.get("uid"))
     return {
         "receipt_id": receipt["receipt_id"],
         "received_at": receipt["received_at"],
@@ -140,7 +140,7 @@ def explain_event(
     if has_diagnosis:
         diagnosis = receipt["diagnosis"]
         event["diagnosis_code"] = diagnosis["code"]
-        event["untrusted"]["diagnosis"] = reader.show.diagnosis(diagnosis["text"])
+        event["untrusted"]["diagnosis"] = reader.redactor.diagnosis(diagnosis["text"])
         event["commands"] = commands(reader, [*repairs(receipt), *_retries(receipt)])
     selected = receipt["deliveries"]
     if endpoint:
@@ -155,7 +155,7 @@ def explain_event(
         **event,
         "deliveries": [_delivery(reader, delivery, delivery["attempts"]) for delivery in listed],
         "not_sent_to": [_not_sent(reader, other) for other in others[:MAX_DELIVERIES]] or None,
-        "withheld": None if reader.show.payloads else _WITHHELD,
+        "withheld": None if reader.redactor.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(selected), "deliveries", MAX_DELIVERIES),
             omitted_rows(total_others, "endpoints without a delivery", MAX_DELIVERIES),
@@ -172,13 +172,13 @@ def _not_sent(reader: Reader, excluded: ExcludedEndpointShown) -> Json:
     """
     cause = excluded["reason"]
     endpoint = reader.endpoint(excluded["endpoint_id"])
-    untrusted = {"endpoint": reader.show.text(endpoint["name"])}
+    untrusted = {"endpoint": reader.redactor.text(endpoint["name"])}
     if cause == "event_types":
-        untrusted["event_types"] = reader.show.text(", ".join(endpoint["event_types"]))
+        untrusted["event_types"] = reader.redactor.text(", ".join(endpoint["event_types"]))
     elif cause == "channels":
-        untrusted["channels"] = reader.show.text(", ".join(endpoint["channels"]))
+        untrusted["channels"] = reader.redactor.text(", ".join(endpoint["channels"]))
     elif cause == "filter":
-        untrusted["filter"] = reader.show.filter(endpoint["filter"])
+        untrusted["filter"] = reader.redactor.filter(endpoint["filter"])
     return {
         "endpoint_id": endpoint["id"],
         "endpoint_state": endpoint["state"],
@@ -218,26 +218,26 @@ def _delivery(reader: Reader, delivery: DeliveryShown | DeliveryDetail, attempt_
         "attempt_count": attempt_count,
         "error": error,
         "error_meaning": meaning(error),
-        "untrusted": {"endpoint": reader.show.text(delivery["consumer"])},
+        "untrusted": {"endpoint": reader.redactor.text(delivery["consumer"])},
     }
 
 
 def get_attempts(reader: Reader, *, delivery_id: Id, limit: Limit = MAX_ATTEMPTS) -> Json:
     """List a delivery's latest attempts and waits, newest first. explain_event returns the delivery_id."""
     delivery = reader.delivery(delivery_id)
-    if reader.show.payloads:
+    if reader.redactor.payloads:
         reader.receipt(delivery["receipt_id"])  # A handler can echo the tokens in the vendor's query.
     attempts = delivery["attempts"]
     for attempt in attempts:
-        reader.show.learn_url(attempt.get("display_url"))
+        reader.redactor.learn_url(attempt.get("display_url"))
     response = _delivery(reader, delivery, delivery["attempt_count"])
-    response["untrusted"]["last_error"] = reader.show.content(delivery["last_error"])
+    response["untrusted"]["last_error"] = reader.redactor.content(delivery["last_error"])
     recorded = sum(1 for attempt in attempts if attempt["outcome_class"] != "deferred")
     has_gaps = delivery.get("incomplete") or delivery.get("history_omitted") or recorded < delivery["attempt_count"]
     return {
         **response,
         "attempts": [_attempt(reader, attempt) for attempt in reversed(attempts[-limit:])],
-        "withheld": None if reader.show.payloads else _WITHHELD,
+        "withheld": None if reader.redactor.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(attempts), "records", limit),
             "Some attempts have no available record." if has_gaps else None,
@@ -253,7 +253,7 @@ def _attempt(reader: Reader, attempt: AttemptShown) -> Json:
             "reason": attempt["reason"],
             "deferred_for_ms": attempt["deferred_for_ms"],
         }
-    content = reader.show.content
+    content = reader.redactor.content
     transformation = attempt.get("transformation")
     return {
         "attempt": attempt["attempt"],
@@ -277,6 +277,6 @@ def get_payload(reader: Reader, *, receipt_id: Id) -> Json:
     payload = reader.payload(receipt["receipt_id"])
     if payload is None:
         return event | completeness("The payload is not UTF-8 text.")
-    masked = reader.show.content(payload, PAYLOAD_LENGTH) or ""
+    masked = reader.redactor.content(payload, PAYLOAD_LENGTH) or ""
     event["untrusted"]["payload"] = masked
     return event | completeness("The payload is truncated." if masked.endswith(TRUNCATED) else None)

@@ -1,7 +1,7 @@
 """The tools that list problems, endpoints and sources. Assistants see their names, parameters and docstrings.
 
 A tool reads Relay's API through `reader`. Text that Relay did not write goes under the key `untrusted`, after
-`reader.show` has masked its secrets. `reader.enter` selects a tenant, and learns which of its secrets to mask.
+`reader.redactor` has masked its secrets. `reader.enter` selects a tenant, and learns its secrets.
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Literal
 
 from relay.api_client import PAGE_SIZE
 from relay.domain.notices.notice import Kind
-from relay.extras.mcp.disclosure import QUOTE_LENGTH
 from relay.extras.mcp.reader import Reader
+from relay.extras.mcp.redaction import QUOTE_LENGTH
 from relay.extras.mcp.responses import (
     MAX_ROWS,
     Cursor,
@@ -113,8 +113,8 @@ def _problem(reader: Reader, problem: OpenProblemShown) -> Json:
         "since": problem["since"],
         "subject_id": problem["subject_id"],
         "untrusted": {
-            "title": reader.show.text(problem["title"], QUOTE_LENGTH),
-            "advice": reader.show.text(problem["advice"], QUOTE_LENGTH),
+            "title": reader.redactor.text(problem["title"], QUOTE_LENGTH),
+            "advice": reader.redactor.text(problem["advice"], QUOTE_LENGTH),
         },
     }
 
@@ -132,7 +132,7 @@ def _backlog(reader: Reader, backlog: LimitedBacklogShown) -> Json:
 
 def _customer_and_command(reader: Reader, row: OpenProblemShown | LimitedBacklogShown) -> Json:
     reader.enter(row["tenant"])
-    command = reader.show.command(row["command"])
+    command = reader.redactor.command(row["command"])
     return {"customer": row["tenant"], "commands": [command] if command else None}
 
 
@@ -146,16 +146,16 @@ def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
         "reason": group["reason"],
         "newest_at": group["newest_at"],
         count_field: group["count"],
-        "untrusted": {"endpoint": reader.show.text(group["consumer"])},
+        "untrusted": {"endpoint": reader.redactor.text(group["consumer"])},
         "commands": commands(reader, [arguments]),
     }
 
 
 def _unhealthy(reader: Reader, endpoint: EndpointHealthListed) -> Json:
     status = _status(reader, endpoint)
-    if reader.show.payloads and status["last_error"]:
+    if reader.redactor.payloads and status["last_error"]:
         health: EndpointHealthShown = reader.get(f"endpoints/{endpoint['id']}/health")
-        status["untrusted"]["error"] = reader.show.content(health.get("last_error_detail"))
+        status["untrusted"]["error"] = reader.redactor.content(health.get("last_error_detail"))
     return status
 
 
@@ -177,7 +177,7 @@ def _status(reader: Reader, endpoint: EndpointHealthListed | EndpointShown) -> J
         "pending": endpoint.get("pending"),
         "next_attempt_at": endpoint.get("next_attempt_at"),
         "error_meaning": meaning(endpoint.get("last_error")),
-        "untrusted": {"name": reader.show.text(endpoint["name"])},
+        "untrusted": {"name": reader.redactor.text(endpoint["name"])},
         "commands": commands(reader, repairs),
     }
 
@@ -196,16 +196,16 @@ def list_endpoints(
 
 def _endpoint(reader: Reader, endpoint: EndpointShown) -> Json:
     reader.enter(endpoint.get("tenant"))
-    show = reader.show
-    show.learn_url(endpoint["url"])
+    redactor = reader.redactor
+    redactor.learn_url(endpoint["url"])
     status = _status(reader, endpoint)
     status["untrusted"] |= {
-        "url": show.url(endpoint["url"]),
-        "source": show.text(endpoint.get("source")),
-        "event_types": show.text(", ".join(endpoint["event_types"]), QUOTE_LENGTH),
-        "channels": show.text(", ".join(endpoint.get("channels", [])) or None),
-        "filter": show.filter(endpoint.get("filter")),
-        "state_reason": show.content(endpoint.get("state_reason")),
+        "url": redactor.url(endpoint["url"]),
+        "source": redactor.text(endpoint.get("source")),
+        "event_types": redactor.text(", ".join(endpoint["event_types"]), QUOTE_LENGTH),
+        "channels": redactor.text(", ".join(endpoint.get("channels", [])) or None),
+        "filter": redactor.filter(endpoint.get("filter")),
+        "state_reason": redactor.content(endpoint.get("state_reason")),
     }
     return {
         **status,
@@ -226,7 +226,7 @@ def list_sources(reader: Reader, *, limit: Limit = MAX_ROWS, cursor: Cursor = ""
 
 
 def _source(reader: Reader, source: SourceShown) -> Json:
-    reader.show.learn_source(source)
+    reader.redactor.learn_source(source)
     event, rejection = source.get("last_event"), source.get("last_rejection")
     return {
         "id": source["id"],
@@ -234,5 +234,5 @@ def _source(reader: Reader, source: SourceShown) -> Json:
         "customer": source["tenant"],
         "last_event": {"at": event["at"], "receipt_id": event["receipt_id"]} if event else None,
         "last_rejection": {"at": rejection["at"], "cause": rejection["cause"]} if rejection else None,
-        "untrusted": {"name": reader.show.text(source["name"])},
+        "untrusted": {"name": reader.redactor.text(source["name"])},
     }

@@ -1,7 +1,7 @@
 """Read from the API for one tool call. This is the tools' only access to Relay, and it sends only GET requests.
 
-The reader passes the endpoint URLs and source tokens that it sees to `show`, which learns them: it masks those secrets
-in any text that the tool returns later.
+The reader passes the endpoint URLs and source tokens that it sees to `redactor`, which learns them: it masks those
+secrets in any text that the tool returns later.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from urllib.parse import urlencode
 
 from relay.api_client import PAGE_SIZE, ApiClient, ApiError
 from relay.domain.auth.references import ALL_TENANTS
-from relay.extras.mcp.disclosure import Disclosure
+from relay.extras.mcp.redaction import OutputRedactor
 
 if TYPE_CHECKING:
     from relay.api_responses import (
@@ -35,10 +35,10 @@ TENANT_ERRORS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FO
 class Reader:
     """A client that acts in `tenant`, or in its key's own tenant if that is None."""
 
-    def __init__(self, relay: ApiClient, tenant: str | None, show: Disclosure) -> None:
+    def __init__(self, relay: ApiClient, tenant: str | None, redactor: OutputRedactor) -> None:
         self._relay = relay
         self.tenant = tenant
-        self.show = show
+        self.redactor = redactor
         self._endpoints: dict[str | None, list[EndpointShown]] = {}
         self._tenants: dict[str, TenantShown | None] = {}
         if tenant is not None:
@@ -62,7 +62,7 @@ class Reader:
         """Return a receipt, continue in its tenant, and learn the tokens in its query."""
         receipt: ReceiptDetail = self._find("receipts", receipt_id)
         self.enter(receipt["tenant"])
-        self.show.learn_query(receipt.get("query") or "")
+        self.redactor.learn_query(receipt.get("query") or "")
         return receipt
 
     def delivery(self, delivery_id: str) -> DeliveryDetail:
@@ -93,12 +93,12 @@ class Reader:
             endpoints: EndpointPage = self.get("endpoints", limit=PAGE_SIZE)
             for endpoint in endpoints["data"]:
                 self.tenant = endpoint.get("tenant", self.tenant)  # Unlike a uid, an ID suits any key.
-                self.show.learn_url(endpoint["url"])
+                self.redactor.learn_url(endpoint["url"])
             self._endpoints[self.tenant] = endpoints["data"]
             sources: SourcePage | None = self.get_if_allowed("sources", limit=PAGE_SIZE)
             if sources:
                 for source in sources["data"]:
-                    self.show.learn_source(source)
+                    self.redactor.learn_source(source)
         return self._endpoints[self.tenant]
 
     def endpoint(self, endpoint_id: str) -> EndpointShown:
@@ -107,7 +107,7 @@ class Reader:
             if listed["id"] == endpoint_id:
                 return listed
         endpoint: EndpointShown = self.get(f"endpoints/{endpoint_id}")
-        self.show.learn_url(endpoint["url"])
+        self.redactor.learn_url(endpoint["url"])
         return endpoint
 
     def excluded_endpoints(self, receipt_id: str, endpoint: str) -> ExcludedEndpointList | None:

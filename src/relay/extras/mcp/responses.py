@@ -36,7 +36,7 @@ def commands(reader: Reader, repairs: Iterable[Sequence[str]]) -> list[str] | No
     """Turn lists of `relay` arguments into shell commands for the reader's tenant. Omit any that contain a secret."""
     tenant = () if reader.tenant is None else ("--tenant", reader.tenant)
     lines = (shlex.join(["relay", *arguments, *tenant]) for arguments in repairs)
-    return list(filter(reader.show.command, lines)) or None
+    return list(filter(reader.redactor.command, lines)) or None
 
 
 def completeness(*omissions: str | None) -> Json:

@@ -17,10 +17,10 @@ from relay.api_client import ApiError, connect
 from relay.command_errors import CommandFailed
 from relay.domain.auth.references import ALL_TENANTS, is_reference
 from relay.extras.mcp.arguments import InvalidArgument, normalize_arguments
-from relay.extras.mcp.disclosure import DIAGNOSIS_LENGTH, Disclosure
 from relay.extras.mcp.events import explain_event, get_attempts, get_payload, search_events
 from relay.extras.mcp.overview import list_endpoints, list_problems, list_sources
 from relay.extras.mcp.reader import TENANT_ERRORS, Reader
+from relay.extras.mcp.redaction import DIAGNOSIS_LENGTH, OutputRedactor
 from relay.extras.mcp.responses import MAX_ROWS, NOTICE, Json, completeness, render
 from relay.settings import Settings
 
@@ -81,48 +81,47 @@ def _bind(tool: Tool, settings: Settings, *, payloads: bool) -> Callable[..., st
     def call(customer: str, **arguments: object) -> str:
         selected = customer or settings.tenant
         tenant = None if selected == ALL_TENANTS else selected
-        # A `Disclosure` keeps secrets out of the text that a tool returns.
-        show = Disclosure(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
+        redactor = OutputRedactor(settings.api_key.expose() if settings.api_key else None, payloads=payloads)
         try:
-            return render(_run_tool(partial(tool, **arguments), settings, tenant, show))
+            return render(_run_tool(partial(tool, **arguments), settings, tenant, redactor))
         except CommandFailed as error:
-            raise ToolError(show.text(str(error), DIAGNOSIS_LENGTH)) from None
+            raise ToolError(redactor.text(str(error), DIAGNOSIS_LENGTH)) from None
 
     _, *parameters = inspect.signature(tool, eval_str=True).parameters.values()
     call.__signature__ = inspect.Signature([*parameters, _CUSTOMER])  # type: ignore[attr-defined] # inspect reads it
     return call
 
 
-def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, show: Disclosure) -> Json:
+def _run_tool(tool: Callable[[Reader], Json], settings: Settings, tenant: str | None, redactor: OutputRedactor) -> Json:
     """Connect to Relay's API and run the tool in the tenant. For an unknown tenant, suggest matching customers."""
     if tenant is not None and not is_reference(tenant):  # It is neither an ID nor a uid, so it may be a name.
-        _suggest_customers(settings, tenant, show)
+        _suggest_customers(settings, tenant, redactor)
         raise ToolError("No customer has this name. Pass its uid or its ID.")
     with connect(settings, tenant_header=False) as relay:
-        reader = Reader(relay, tenant, show)
+        reader = Reader(relay, tenant, redactor)
         if tenant is not None:
             try:
                 reader.enter()  # This makes the first request in the tenant.
             except ApiError as error:
                 if error.status in TENANT_ERRORS:
-                    _suggest_customers(settings, tenant, show)
+                    _suggest_customers(settings, tenant, redactor)
                 raise
         return tool(reader)
 
 
-def _suggest_customers(settings: Settings, text: str, show: Disclosure) -> None:
+def _suggest_customers(settings: Settings, text: str, redactor: OutputRedactor) -> None:
     """Search for customers that match the text, and raise `ToolError` with the list. Return if there are none.
 
     Even a single match is only suggested, because names are not unique.
     """
     with connect(settings, tenant_header=False) as relay:
-        reader = Reader(relay, None, show)
+        reader = Reader(relay, None, redactor)
         page: TenantPage | None = reader.get_if_allowed("tenants", search=text, limit=MAX_ROWS)
     if not page or not page["data"]:
         return
     customers = []
     for tenant in page["data"]:
-        untrusted = {"name": show.text(tenant["name"]), "uid": show.text(tenant.get("uid"))}
+        untrusted = {"name": redactor.text(tenant["name"]), "uid": redactor.text(tenant.get("uid"))}
         customers.append({"customer": tenant["id"], "untrusted": untrusted})
     advice = {"error": "Unknown customer. Repeat the call with one of these.", "customers": customers}
     raise ToolError(render(advice | completeness("More customers match." if page["next_cursor"] else None)))

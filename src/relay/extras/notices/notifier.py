@@ -35,7 +35,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION
-from relay.store.notices.problems import ProblemStore, Suspect
+from relay.store.notices.problems import ProblemStore, TenantToCheck
 from relay.store.notices.recipients import Recipient, RecipientStore
 from relay.store.notices.setup import NoticeSetup
 
@@ -134,7 +134,7 @@ class _Check:
     def has_mailer(self) -> bool:
         return self.mailer is not None
 
-    async def take_turn(self, suspects: Sequence[Suspect], activity: CustomerActivity) -> int:
+    async def take_turn(self, suspects: Sequence[TenantToCheck], activity: CustomerActivity) -> int:
         """Serve one top-level tenant and its customers, and return the number of notices that were tried."""
         stores, runtime = self.notifier.stores, self.notifier.runtime
         tried, ends_at = 0, math.inf  # The first notice sets the deadline.

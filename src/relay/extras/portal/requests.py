@@ -91,14 +91,14 @@ class Visit:
             session=session,
             may_change=not session.read_only,
             seconds_left=(session.expires_at - self.client.deps.runtime.now()).total_seconds(),
-            notice=wording.NOTICES.get(self.query("notice") or ""),
+            notice=wording.FLASH_MESSAGES.get(self.query("notice") or ""),
             errors=errors or {},
             picker_notes=self.picker_notes,
             **view,
         )
 
     def redirect(self, path: str, notice: str = "") -> Response:
-        """Redirect to a path in the organization's portal. `notice` is a key of `wording.NOTICES`."""
+        """Redirect to a path in the organization's portal. `notice` is a key of `wording.FLASH_MESSAGES`."""
         url = f"{self.base}{path}?notice={notice}" if notice else f"{self.base}{path}"
         return RedirectResponse(url, 303, security_headers(self.settings))
 

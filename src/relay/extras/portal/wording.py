@@ -16,7 +16,7 @@ from relay.transports.interface import TransportDriver
 from relay.transports.registry import CREDENTIALS
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
-NOTICES = {
+FLASH_MESSAGES = {
     "added": "Endpoint added. Copy its signing secret to your server, then send a test event.",
     "added_with_key": "Endpoint added. Copy its public key to your server, then send a test event.",
     "destination_added": "Endpoint added. Send a test event to check its credentials.",

@@ -20,7 +20,7 @@ from relay.gateway.api.openapi import page
 from relay.gateway.api.routing import Router
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import body_error, filter_error
-from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.bodies import BodyReader
 from relay.web.head import head_as_get
 from relay.web.lazy_app import LazyValue
@@ -36,7 +36,7 @@ def create_api(
     deps: ServiceDeps,
     routers: tuple[Router, ...],
     *,
-    replay_guard: ReplayGuard,
+    reuse_guard: SignatureReuseGuard,
     max_body_bytes: int,
     exposition: Callable[[str], tuple[str, bytes]],
     version: str,
@@ -57,7 +57,7 @@ def create_api(
         AuthMiddleware,
         deps=deps,
         permissions=RoutePermissions(routers),
-        replay_guard=replay_guard,
+        reuse_guard=reuse_guard,
         bodies=app.state.bodies,
     )
     app.add_middleware(ErrorMiddleware)

@@ -13,7 +13,7 @@ from starlette.types import ASGIApp, Message, Receive, Send
 from starlette.types import Scope as AsgiScope
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.signed_requests import fingerprint
+from relay.domain.auth.signed_requests import unsigned_parts_fingerprint
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.gateway.api.routing import CALLER, READ_METHODS, Router
 from relay.services.context import require_quorum
@@ -23,7 +23,7 @@ from relay.web.anonymous import mark_authenticated
 from relay.web.auth.authenticator import HEADERS, Authenticated
 from relay.web.auth.caller import Permission, require_permission
 from relay.web.auth.certificates import get_peer
-from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.middleware import ErrorMiddleware
 from relay.web.outages import outage_problem
@@ -71,13 +71,13 @@ class AuthMiddleware:
         *,
         deps: ServiceDeps,
         permissions: RoutePermissions,
-        replay_guard: ReplayGuard,
+        reuse_guard: SignatureReuseGuard,
         bodies: BodyReader,
     ) -> None:
         self._app = app
         self._deps = deps
         self._permissions = permissions
-        self._replay_guard = replay_guard
+        self._reuse_guard = reuse_guard
         self._bodies = bodies
 
     async def __call__(self, scope: AsgiScope, receive: Receive, send: Send) -> None:
@@ -108,7 +108,7 @@ class AuthMiddleware:
             mark_authenticated(scope)
             require_permission(authenticated.caller, required)
             if scope["method"] not in READ_METHODS:
-                await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))
+                await self._reuse_guard.check(authenticated, unsigned_parts_fingerprint(scope["path"], None, None))
             return authenticated
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error)) from None

@@ -33,7 +33,7 @@ from relay.store.catalog.schemas import SchemaStore
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
 from relay.store.queue.wakeups import WakeupSender
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import CredentialCache
@@ -133,7 +133,7 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     wakeups: WakeupSender,
     runtime: Runtime,
     emit: Listener,
-    barrier: Barrier,
+    barrier: QuorumBarrier,
     limits: IngestLimits,
     local_dispatcher: LocalDispatcher | None = None,
 ) -> Gateway:

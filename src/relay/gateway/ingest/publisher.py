@@ -15,7 +15,7 @@ from relay.domain.svix.tags import tags_as_headers
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.domain.transformations.params import params_as_headers
 from relay.gateway.ingest.append.appender import Appender
-from relay.gateway.ingest.append.submission import NOT_VALIDATED, Replayed, Stored, Submission, Validated
+from relay.gateway.ingest.append.submission import NOT_VALIDATED, AlreadyStored, Stored, Submission, Validated
 from relay.gateway.ingest.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.ingest.parsing.headers import CONTENT_TYPE, HOPS, read_any_content_type, read_hops
 from relay.gateway.ingest.routes.responses import receipt_of
@@ -101,14 +101,14 @@ class JournalPublisher:
 
     async def _accept(self, submission: Submission) -> Idempotent[EventAccepted]:
         outcome = await self._append(submission)
-        return Idempotent(EventAccepted, outcome.body, isinstance(outcome, Replayed))
+        return Idempotent(EventAccepted, outcome.body, isinstance(outcome, AlreadyStored))
 
-    async def _append(self, submission: Submission) -> Stored | Replayed:
+    async def _append(self, submission: Submission) -> Stored | AlreadyStored:
         self.appender.submit(submission)
         outcome = await submission.outcome
         if isinstance(outcome, Problem):
             raise ProblemError(outcome)
-        if isinstance(outcome, Replayed):
+        if isinstance(outcome, AlreadyStored):
             self.emit(IdempotentReplay())
         return outcome
 

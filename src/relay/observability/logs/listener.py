@@ -85,7 +85,7 @@ class _LogListener:
             if summary is None:
                 return
             event = summary
-        elif type(event) is t.LoopHeldUp:
+        elif type(event) is t.LoopRetrying:
             if not self._should_log_blocked(event.loop):
                 return
         elif type(event) is t.LoopSucceeded and event.whole and event.loop in self._blocked_since:

@@ -18,7 +18,7 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.open_enum import OpenEnum
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry.events import Loop, Process, RejectReason
-from relay.domain.telemetry.maintenance import BrokerStrangersFound, DaysDropped, DayTable, EventsPruned
+from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, UnknownBrokerEntriesFound
 from relay.domain.vendors.providers import PROVIDERS
 from relay.observability.metrics.model import Label, Merge, Metric, MetricType, Trigger
 
@@ -265,7 +265,7 @@ GLOBAL_WAIT = _histogram(
     _DISPATCHER,
     _WAIT,
     "Time spent waiting for a concurrency slot in a dispatcher process",
-    trigger=Trigger(t.PermitsAwaited, "seconds"),
+    trigger=Trigger(t.ConcurrencySlotAwaited, "seconds"),
 )
 RETRIES = _counter(
     "relay_retries_scheduled_total", _DISPATCHER, "Retries scheduled", trigger=Trigger(t.RetriesScheduled, "count")
@@ -341,7 +341,7 @@ LOOP_BLOCKED = _counter(
     _DISPATCHER,
     "Iterations of a background loop that were skipped because of lock contention, a database outage or a failing job",
     _enum_label("loop", Loop),
-    trigger=Trigger(t.LoopHeldUp),
+    trigger=Trigger(t.LoopRetrying),
 )
 LOOP_SUCCESS = _gauge(
     "relay_loop_last_success_timestamp_seconds",
@@ -373,7 +373,7 @@ BROKER_UNKNOWN_DELIVERIES = _counter(
     "relay_broker_strangers_total",
     _DISPATCHER,
     "Sampled broker messages that refer to a delivery that does not exist in this database",
-    trigger=Trigger(BrokerStrangersFound, "count"),
+    trigger=Trigger(UnknownBrokerEntriesFound, "count"),
 )
 UNACCOUNTED = _reported_gauge(
     "relay_unaccounted_deliveries",

@@ -45,7 +45,7 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, t
     for a long one, which sets `takes_turn` to False.
     """
     try:
-        if ctx.client.is_planned:
+        if ctx.client.is_apply_step:
             return await change(ctx.caller.version)  # The apply checks the caller's credential when it commits.
         return await (_in_turn if takes_turn else _with_retries)(ctx, change)
     except AdminKeyRequired:

@@ -144,7 +144,7 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
     inherited = await _parent_defaults(ctx, tenant.config, change)
     shown = await update_tenant(ctx, tenant, lambda old: with_fields(ctx, old, change, inherited))
     # `relay apply` has already produced these warnings in its plan.
-    if "endpoint_defaults" in change.model_fields_set and not ctx.client.is_planned:
+    if "endpoint_defaults" in change.model_fields_set and not ctx.client.is_apply_step:
         changed = replace(tenant.config, kind=shown.kind, endpoint_defaults=shown.endpoint_defaults)
         shown.warnings += await old_default_warnings(ctx, tenant, changed)
     return shown

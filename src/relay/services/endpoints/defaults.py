@@ -18,15 +18,15 @@ from relay.domain.endpoints.config import (
     SignatureProfile,
     WhenDisabled,
 )
+from relay.domain.endpoints.default_channels import can_have_channels
 from relay.domain.endpoints.default_format import (
     CUSTOMER_FIELDS,
     FIELDS_WITH_DEFAULTS,
     customer_defaults,
     usable_defaults,
 )
-from relay.domain.endpoints.flow import Subscriber
 from relay.domain.endpoints.own_format import check_format
-from relay.domain.endpoints.pinning import can_pin
+from relay.domain.endpoints.routing_warnings import EndpointRouting
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
@@ -133,9 +133,11 @@ async def with_default_channels(
     """Give a new endpoint the default `channels`, unless it asks only for events that never have any."""
     if "channels" in new.model_fields_set or not inherited.get("channels"):
         return config
-    flows = ctx.deps.endpoints.flows
-    sources = await (flows.find_sources({(ctx.tenant, config.source)}) if config.source else flows.sources(ctx.tenant))
-    can_use_channels = can_pin(Subscriber.of(config), sources.values())
+    reader = ctx.deps.endpoints.routing
+    sources = await (
+        reader.find_sources({(ctx.tenant, config.source)}) if config.source else reader.sources(ctx.tenant)
+    )
+    can_use_channels = can_have_channels(EndpointRouting.of(config), sources.values())
     return replace(config, channels=tuple(inherited["channels"])) if can_use_channels else config
 
 

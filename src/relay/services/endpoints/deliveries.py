@@ -14,7 +14,7 @@ from relay.services.fields import PageQuery
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import endpoint_delivery
 from relay.store.endpoints.config import NEWEST
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.web import paging
 
 
@@ -48,7 +48,7 @@ async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery
         states = [state for state in FAILED_STATES if params.state in (None, state)]
     elif params.status is not None:
         status = DeliveryStatus(params.status)
-    page = await ctx.deps.store(History).deliveries(
+    page = await ctx.deps.store(HistoryReader).deliveries(
         ctx.tenant, endpoint_id, status=status, states=states, before=before, limit=params.limit
     )
     return DeliveryPage(

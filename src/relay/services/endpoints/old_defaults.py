@@ -6,7 +6,7 @@ organization itself, not to its customers. `is_complete` is false if the count s
 `CUSTOMER_FIELDS` are the signature and its format, for which a customer can have its own defaults. Vendors' handlers
 inherit neither those nor `channels`, and have separate defaults for `HANDLER_FIELDS`.
 
-To pin an endpoint is to give it `channels`, which select a version of the payloads.
+An endpoint's `channels` select a version of the payloads.
 """
 
 from __future__ import annotations
@@ -141,20 +141,20 @@ def _describe(
             yield f"{at_least}{_have(count, 'of your customers')} {_OLD_CHANNELS}"
         return
 
-    is_pinning = "channels" in change.new
-    handlers_differ = is_pinning or change.sets_any(HANDLER_FIELDS) or change.sets_any(CUSTOMER_FIELDS)
+    sets_channels = "channels" in change.new
+    handlers_differ = sets_channels or change.sets_any(HANDLER_FIELDS) or change.sets_any(CUSTOMER_FIELDS)
     may_match_handlers = not is_complete or any(group.options["source"] for group in matching)
     if handlers_differ and may_match_handlers:
         # Every handler has a `source`, so leave out the endpoints that have one.
         matching = [group for group in matching if not group.options["source"]]
-        # A command that pins skips handlers by itself, and must still reach the endpoints of an application's source.
-        if not is_pinning:
+        # A command that sets channels skips handlers itself, and must still reach an application's endpoints.
+        if not sets_channels:
             conditions["source"] = None
 
     caveats = "" if is_complete else "Relay counted only some endpoints. "
     if change.sets_any(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
-    if is_pinning:
+    if sets_channels:
         caveats += _BEFORE_PINNING
 
     customers = [group for group in matching if not group.is_own]

@@ -30,11 +30,11 @@ from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 
-async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
+async def validate_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     """Return the configuration of a new endpoint, within the rules for the caller."""
     if ctx.is_restricted:
         validation.validate_url(ctx, validation.requested_transport(new), new.url, public_only=True)
-    config = validation.read_new(ctx, new)
+    config = validation.validate_new(ctx, new)
     access.check_operator_fields(ctx, config)
     await transformation_rules.check_given(ctx, None, new.transformation)
     if ctx.customer_access is not None:
@@ -51,7 +51,7 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     return config
 
 
-async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) -> ConfigChange:
+async def validate_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the latest configuration, within the rules for the caller."""
     current, allowed = endpoint.config, await access.allowed_transports(ctx)
     if body.url is not None and body.url != current.url and MASK not in body.url:
@@ -61,7 +61,7 @@ async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) ->
     # Accepting an unchanged secret would confirm a guess of the organization's password.
     for name in access.with_real_secrets(body):
         access.require_transport(allowed, current.transport, name)
-    change = validation.read_change(ctx, current.transport, body)
+    change = validation.validate_change(ctx, current.transport, body)
     await transformation_rules.check_given(ctx, current, body.transformation)
     await transformation_rules.check_takeover(ctx, endpoint, body.transformation)
     caps = await _load_caps(ctx) if ctx.is_restricted else None

@@ -24,9 +24,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Endpoint, EndpointState, SignatureProfile
+from relay.domain.endpoints.default_channels import recovery_warnings
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.operational import for_own_endpoint
-from relay.domain.endpoints.pinning import recovery_warnings
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.filters.quoted_numbers import quoted_number_warnings
 from relay.services.context import Context, command, query
@@ -49,7 +49,7 @@ from relay.services.endpoints.models import (
     created_endpoint,
 )
 from relay.services.endpoints.secrets.rotation import generate_secret, rotation_for_change
-from relay.services.endpoints.source_links import flow, handlers, vendor_conflicts
+from relay.services.endpoints.source_links import handlers, routing_checks, vendor_conflicts
 from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.warnings import unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
@@ -63,7 +63,7 @@ from relay.store.db.errors import (
     StoreUnavailable,
 )
 from relay.store.db.pool import borrowing_for
-from relay.store.endpoints.config import NEWEST, ConfigChange, Rotation
+from relay.store.endpoints.config import NEWEST, ConfigChange, SecretRotation
 from relay.transports.registry import DRIVERS
 from relay.web import paging
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
@@ -105,7 +105,7 @@ class PlannedChange:
     """A validated change. If `needs_same_revision`, it is valid only for the revision that it was planned on."""
 
     update: ConfigChange
-    rotation: Rotation | None
+    rotation: SecretRotation | None
     needs_same_revision: bool
 
 
@@ -133,9 +133,9 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     created.warnings += quoted_number_warnings(endpoint.config.filter)
     created.warnings += await skipped_format_warnings(ctx, new, endpoint.config)
     created.warnings += await retry_warnings.warn_of_creation(ctx, endpoint, new.model_fields_set)
-    created.warnings += await flow.check_endpoint(ctx, endpoint)
+    created.warnings += await routing_checks.check_endpoint(ctx, endpoint)
     if "channels" not in new.model_fields_set:
-        created.warnings += await flow.check_default_channels(ctx, endpoint)
+        created.warnings += await routing_checks.check_default_channels(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
 
@@ -169,9 +169,9 @@ async def store_endpoint(
     supplied = validation.read_secret(new)
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
-        config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
+        config = replace(await portal.validate_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
-        config, source_secret = await source_rules.read_new(ctx, new, config, supplied)
+        config, source_secret = await source_rules.validate_new(ctx, new, config, supplied)
         if new.source is None:
             config = await handlers.complete_older_config(ctx, config)
         config = await with_default_channels(ctx, defaults, new, config)
@@ -265,7 +265,7 @@ async def change_endpoint(
             ctx, before.config, changed.config, has_vendor_source=changed.has_vendor_source
         )
         shown.value.warnings += recovery_warnings(
-            flow.subscriber(before), changed.config.channels, has_default=has_default
+            routing_checks.endpoint_routing(before), changed.config.channels, has_default=has_default
         )
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
@@ -303,12 +303,12 @@ async def plan_change(
     # Added handler options depend on the stored ones, so the change then needs the same revision.
     is_completed = change is not requested
     validation.check_change(ctx.deps, change)
-    update = await portal.read_change(ctx, endpoint, change)
+    update = await portal.validate_change(ctx, endpoint, change)
     # If the change conflicts with the vendor's signature, plan it again with `sign_as_vendor` turned off.
     if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
         planned = await plan_change(ctx, endpoint, change.model_copy(update={"sign_as_vendor": False}), secret)
         return replace(planned, needs_same_revision=planned.needs_same_revision or is_completed)
-    update, link_rotation = await source_rules.read_change(ctx, endpoint, change, update)
+    update, link_rotation = await source_rules.validate_change(ctx, endpoint, change, update)
     if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
         update = await handlers.complete_older_change(ctx, endpoint.config, update)
     if not (change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs):
@@ -433,7 +433,7 @@ def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
 async def _checked(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:
     """Return the endpoints as the caller may see them, with the warnings about their sources."""
     shown = [_shown(ctx, endpoint) for endpoint in endpoints]
-    for item, warnings in zip(shown, await flow.check_endpoints(ctx, endpoints), strict=True):
+    for item, warnings in zip(shown, await routing_checks.check_endpoints(ctx, endpoints), strict=True):
         item.warnings += warnings
     return shown
 
@@ -444,5 +444,5 @@ async def _versioned(
     if endpoint is None:
         raise not_found("endpoint")
     shown = _shown(ctx, endpoint)
-    shown.warnings += await flow.check_endpoint(ctx, endpoint, before)
+    shown.warnings += await routing_checks.check_endpoint(ctx, endpoint, before)
     return Versioned(shown, endpoint.revision)

@@ -56,7 +56,7 @@ _USERINFO = re.compile(r"[^/]*//[^?]*@")  # The start of a URL such as `amqp://u
 _USER_AGENT = re.compile(r"[!-~]([ -~]*[!-~])?")  # Printable ASCII without leading or trailing spaces.
 
 
-def read_new(ctx: Context, body: EndpointNew) -> EndpointConfig:
+def validate_new(ctx: Context, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
     transport, given = requested_transport(body), given_fields(body)
     _require_extra(DRIVERS[transport])
@@ -126,7 +126,7 @@ def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
         raise invalid(errors)
 
 
-def read_change(ctx: Context, transport: str, body: EndpointChange) -> ConfigChange:
+def validate_change(ctx: Context, transport: str, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the endpoint's latest configuration."""
     changed = given_fields(body)
     if errors := _transport_errors(transport, body):

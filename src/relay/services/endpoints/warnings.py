@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering, SignatureProfile
-from relay.domain.endpoints.flow import Subscriber
 from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.operational import OperationalEvents, chat_warnings, subscription_warnings
+from relay.domain.endpoints.routing_warnings import EndpointRouting
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.transformations.mistakes import code_warnings
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS
@@ -37,7 +37,7 @@ def operational_warnings(config: EndpointConfig, events: OperationalEvents) -> l
 
     `events` says whether the tenant has them turned on.
     """
-    warnings = subscription_warnings(Subscriber.of(config), events)
+    warnings = subscription_warnings(EndpointRouting.of(config), events)
     has_script = config.transformation is not None and config.transformation.enabled
     if config.transport in CHAT_TRANSPORTS and not has_script:
         warnings += chat_warnings(config.event_types, events)

@@ -26,7 +26,7 @@ from relay.services.preview.trial import DEFAULT_LIMITS, PreviewLimits, Trial
 from relay.services.receipts.service import get_payload
 from relay.services.schemas import NO_OWN_SCHEMA, check_schema, is_own_schema, read_name, require_same
 from relay.store.catalog.schemas import SchemaStore
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.transports.registry import CREDENTIALS
 from relay.web.auth.caller import require_permission
 from relay.web.problems import ProblemError
@@ -114,6 +114,6 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
 async def _add_uids(ctx: Context, examples: Sequence[ImpactExample]) -> None:
     if not examples:
         return
-    labels = await ctx.deps.store(History).lookup.labels(ctx.tenant, {example.tenant for example in examples})
+    labels = await ctx.deps.store(HistoryReader).lookup.labels(ctx.tenant, {example.tenant for example in examples})
     for example in examples:
         example.tenant_uid = labels[example.tenant].uid

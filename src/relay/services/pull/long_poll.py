@@ -12,7 +12,7 @@ from typing import Self
 
 from relay.services.context import Context
 from relay.services.waiting import POLL_SECONDS, K, Watcher
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.web.bodies import Disconnected
 from relay.web.problems import ErrorCode, Problem
 
@@ -21,13 +21,12 @@ NOT_REPLICATED = Problem(
 )
 
 
-async def is_replicated(barrier: Barrier, timeline: int) -> bool:
+async def is_replicated(barrier: QuorumBarrier, timeline: int) -> bool:
     """Wait until all earlier commits have reached the quorum. Return False if they did not.
 
-    `timeline` is PostgreSQL's timeline at those commits, which changes in a failover. `barrier.missing` is set while
-    the quorum is known to be unavailable.
+    `timeline` is PostgreSQL's timeline at those commits, which changes in a failover.
     """
-    return not barrier.standbys_needed or (barrier.missing is None and await barrier.confirmed(timeline))
+    return not barrier.standbys_needed or (barrier.unavailable_reason is None and await barrier.confirmed(timeline))
 
 
 class LongPoll:

@@ -10,7 +10,7 @@ from pydantic import AfterValidator, Field
 
 from relay.domain import ids
 from relay.domain.delivery.headers import ENCODING_HEADER, QUERY_HEADER, vendor_headers
-from relay.domain.delivery.pull import LEASE_SYNTAX, Lease
+from relay.domain.delivery.pull import LEASE_SYNTAX, PullLease
 from relay.domain.events import ordering_key
 from relay.services.fields import EXAMPLE_DELIVERY, DeliveryText, ReceiptText, Text, request_config
 from relay.services.request_model import RequestModel
@@ -23,11 +23,11 @@ MAX_VISIBILITY_SECONDS = 12 * 3600
 MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 """The limit on the payloads in one response, before base64 encoding. A single larger payload is returned alone."""
 
-_EXAMPLE_LEASE = str(Lease(UUID(EXAMPLE_DELIVERY), UUID("019ad4f1-7c31-7e02-8a4b-5c6d7e8f9a0b")))
+_EXAMPLE_LEASE = str(PullLease(UUID(EXAMPLE_DELIVERY), UUID("019ad4f1-7c31-7e02-8a4b-5c6d7e8f9a0b")))
 
 
 def _check_lease(text: str) -> str:
-    Lease.parse(text)
+    PullLease.parse(text)
     return text
 
 
@@ -80,7 +80,7 @@ class ReceivedDelivery(ResponseModel):
             type=pulled.type,
             ordering_key=pulled.forwarded.get(ordering_key.HEADER),
             attempt=pulled.attempt,
-            lease=str(Lease(pulled.id, token)),
+            lease=str(PullLease(pulled.id, token)),
             payload_base64=b64encode(pulled.payload).decode(),
             content_type=pulled.content_type,
             headers=vendor_headers(pulled.forwarded.items()) | own,
@@ -100,8 +100,8 @@ class LeasesGiven(RequestModel):
 
     leases: list[LeaseText] = Field(max_length=MAX_BATCH)
 
-    def parsed(self) -> set[Lease]:
-        return set(map(Lease.parse, self.leases))
+    def parsed(self) -> set[PullLease]:
+        return set(map(PullLease.parse, self.leases))
 
 
 class LeasesToExtend(LeasesGiven):

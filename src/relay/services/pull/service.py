@@ -13,7 +13,7 @@ from uuid import UUID
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason, delivery_seconds
-from relay.domain.delivery.pull import Lease, acked_attempt, isolate_after, nacked_attempt
+from relay.domain.delivery.pull import PullLease, acked_attempt, isolate_after, nacked_attempt
 from relay.domain.endpoints.config import Endpoint, Ordering
 from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
@@ -50,7 +50,7 @@ async def receive(
             token = ctx.new_id()
             pulled = await _lease(ctx, endpoint, options, token)
             if pulled and poll.is_abandoned:
-                await ctx.deps.queue.release([Lease(delivery.id, token) for delivery in pulled])
+                await ctx.deps.queue.release([PullLease(delivery.id, token) for delivery in pulled])
                 pulled = []
             if pulled or not await poll.wait(ctx.deps.pull_watcher, endpoint_id):
                 return ReceivedDeliveries(data=[ReceivedDelivery.of(delivery, token) for delivery in pulled])
@@ -78,12 +78,15 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     # An endpoint's `source` can change after a delivery was created.
     from_other_source = {delivery.id for delivery in pulled if not may_receive(endpoint.config.source, delivery.source)}
     await _dead_letter(
-        ctx, [Lease(delivery_id, token) for delivery_id in from_other_source], DeadReason.SOURCE_CHANGED, OTHER_SOURCE
+        ctx,
+        [PullLease(delivery_id, token) for delivery_id in from_other_source],
+        DeadReason.SOURCE_CHANGED,
+        OTHER_SOURCE,
     )
     pulled = [delivery for delivery in pulled if delivery.id not in from_other_source]
     if not pulled or not deps.barrier.standbys_needed:
         return pulled
-    leases = [Lease(delivery.id, token) for delivery in pulled]
+    leases = [PullLease(delivery.id, token) for delivery in pulled]
     if not await is_replicated(deps.barrier, timeline):
         await deps.queue.release(leases)
         raise ProblemError(NOT_REPLICATED)
@@ -93,7 +96,7 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     return [delivery for delivery in pulled if delivery.id in held]
 
 
-async def _dead_letter(ctx: Context, leases: list[Lease], reason: DeadReason, error: str) -> None:
+async def _dead_letter(ctx: Context, leases: list[PullLease], reason: DeadReason, error: str) -> None:
     if leases:
         for endpoint, count in (await ctx.deps.queue.dead_letter_unsent(leases, reason, error)).items():
             ctx.deps.emit(DeadLettered(endpoint, reason, count))
@@ -129,7 +132,7 @@ async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesAppl
     return _applied(len(acked) + late_count, leases)
 
 
-async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
+async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[PullLease]) -> int:
     """Acknowledge the deliveries whose leases have expired. Return how many were not acknowledged before."""
     lapsed = await ctx.deps.store(PullQueue).find_lapsed(endpoint_id, leases) if leases else {}
     requests = [AckRequest(ctx.tenant, receipt_id, delivery_id, None) for delivery_id, receipt_id in lapsed.items()]
@@ -180,5 +183,5 @@ async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
     return endpoint
 
 
-def _applied(count: int, leases: set[Lease]) -> LeasesApplied:
+def _applied(count: int, leases: set[PullLease]) -> LeasesApplied:
     return LeasesApplied(applied=count, stale=len(leases) - count)

@@ -30,7 +30,7 @@ from relay.services.response_model import ResponseModel
 
 Status = Literal["pending", "in_flight", "delivered", "dead"]
 
-EndpointNow = Literal["active", "paused", "disabled", "removed"]
+CurrentEndpointState = Literal["active", "paused", "disabled", "removed"]
 
 
 TEST_HELP = "Whether the event is a test of a source or an endpoint."
@@ -61,7 +61,7 @@ class DeliveryBase(ResponseModel):
     id: DeliveryText
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
-    endpoint_state: EndpointNow
+    endpoint_state: CurrentEndpointState
     state: DeliveryState = Field(examples=["delivered"])
     status: Status = Field(description=_STATUS_HELP, examples=["delivered"])
     canceled: bool = Field(False, description=_CANCELED_HELP)

@@ -46,10 +46,10 @@ from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.evidence import Evidence
-from relay.store.history.listing import MAX_DELIVERIES, NEWEST, History
+from relay.store.history.listing import MAX_DELIVERIES, NEWEST, HistoryReader
 from relay.store.history.receipts import MAX_ATTEMPTS, Payload, ReceiptView
 from relay.store.queue.acks import AckRequest
-from relay.store.search.events import Position
+from relay.store.search.events import SearchPosition
 from relay.store.search.matcher import Query
 from relay.web import paging, timestamps
 from relay.web.bodies import Disconnected
@@ -152,7 +152,7 @@ async def _list_page(
 ) -> ReceiptPage:
     listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    page = await ctx.deps.store(History).receipts(
+    page = await ctx.deps.store(HistoryReader).receipts(
         tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
     )
     return ReceiptPage(
@@ -172,10 +172,10 @@ async def _search_page(
     assert params.search is not None, "other lists use _list_page"
     cursors = ctx.deps.search_cursors
     listing = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
-    start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
+    start = SearchPosition() if params.cursor is None else listing.read_cursor(params.cursor)
     searched_id = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
-    located = None if searched_id is None else await ctx.deps.store(History).lookup.by_id(within, searched_id)
+    located = None if searched_id is None else await ctx.deps.store(HistoryReader).lookup.by_id(within, searched_id)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
     page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
     reached = params.since

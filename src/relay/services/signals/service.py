@@ -26,7 +26,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.health import EndpointHealthReader, EndpointSummary
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
-from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
+from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, WorkloadEndpoint
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
 from relay.wording.bottlenecks import describe_bottleneck, describe_bottleneck_for_button
@@ -170,7 +170,7 @@ class LaneShown(ResponseModel):
     tenant_name: str = Field(examples=["Default"])
 
     @classmethod
-    def of(cls, endpoint: EndpointRef) -> LaneShown:
+    def of(cls, endpoint: WorkloadEndpoint) -> LaneShown:
         return cls(
             consumer=endpoint.consumer,
             endpoint_id=ids.write(ids.ENDPOINT, endpoint.endpoint),

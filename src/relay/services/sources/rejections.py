@@ -16,12 +16,12 @@ from relay.services.fields import PageQuery, Timestamp, id_schema
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel
 from relay.store.auth.credentials import NoSuchSource
-from relay.store.sources.rejections import START, Position, RejectionRow
+from relay.store.sources.rejections import START, RejectionPosition, RejectionRow
 from relay.store.sources.source_rows import SourceRow
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, ProblemError
 
-_POSITIONS = paging.by_timestamp(Position)
+_POSITIONS = paging.by_timestamp(RejectionPosition)
 _RATE_LIMIT_PAUSE_SECONDS = 0.5
 
 
@@ -135,7 +135,7 @@ async def _find_source(ctx: Context, source_id: UUID) -> SourceRow:
         raise not_found("source") from None
 
 
-def _paginator(source_id: UUID) -> paging.Paginator[Position]:
+def _paginator(source_id: UUID) -> paging.Paginator[RejectionPosition]:
     return paging.Paginator("rejections", _POSITIONS, (source_id.hex,))
 
 

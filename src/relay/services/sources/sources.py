@@ -20,7 +20,7 @@ from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.vendors.options import InvalidOption
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change, apply_source_change
-from relay.services.endpoints.source_links.flow import check_source, load_flow
+from relay.services.endpoints.source_links.routing_checks import check_source, load_routing
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.sources import forwarding, vendors
@@ -79,9 +79,9 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
     shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
     if shown:
-        flow = await load_flow(ctx, ctx.tenant)
+        routing = await load_routing(ctx, ctx.tenant)
         for item in shown:
-            item.warnings = flow.source_warnings(item.name) + flow.unchecked([item.name])
+            item.warnings = routing.source_warnings(item.name) + routing.unchecked([item.name])
     return SourcePage(data=shown, next_cursor=cursor)
 
 
@@ -183,7 +183,7 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
 
 async def _warn_of_waiting(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
     assert source.vendor is not None, "a source's provider cannot change"
-    if ctx.client.is_planned:  # `relay apply` warns in its plan.
+    if ctx.client.is_apply_step:  # `relay apply` warns in its plan.
         return []
     return await warn_of_waiting_events(ctx, replace(source, vendor=before), source.vendor.secret)
 
@@ -196,7 +196,7 @@ async def _with_endpoints(
     return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
 
 
-def read_new(new: SourceNew) -> SourceConfig:
+def validate_new(new: SourceNew) -> SourceConfig:
     """Return the settings of a new source without a provider."""
     if new.auth is None:
         raise invalid_field("auth", "Set auth, or set provider to receive a vendor's webhooks.")
@@ -205,7 +205,7 @@ def read_new(new: SourceNew) -> SourceConfig:
 
 
 async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow, Secret | None]:
-    config = read_new(new)
+    config = validate_new(new)
     secret = _generate_secret(ctx) if Proof.BEARER in config.auth or Proof.HMAC in config.auth else None
 
     async def create(version: int) -> SourceRow:
@@ -226,7 +226,7 @@ async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow,
 async def _change(
     ctx: Context, source_id: UUID, change: SourceChange, secret_version: str | None
 ) -> tuple[SourceRow, Secret | None]:
-    secret, update = _generate_secret(ctx), partial(read_change, change)
+    secret, update = _generate_secret(ctx), partial(validate_change, change)
 
     async def apply(version: int) -> tuple[SourceRow, bool]:
         return await ctx.sources.change_source(
@@ -306,7 +306,7 @@ def source_errors() -> Iterator[None]:
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_VENDOR_SOURCES) from None
 
 
-def read_change(change: SourceChange, source: SourceRow) -> SourceConfig:
+def validate_change(change: SourceChange, source: SourceRow) -> SourceConfig:
     """Return the source's settings after the change.
 
     Removing `mtls` also removes the certificate subject. Removing only the subject is an error, so that `mtls` is never

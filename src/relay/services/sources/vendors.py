@@ -17,7 +17,7 @@ from relay.store.sources.source_rows import SourceRow, VendorRow
 from relay.store.sources.vendors import VendorStore
 
 
-def read_new(provider: str, new: SourceNew) -> tuple[VendorOptions, Secret | None]:
+def validate_new(provider: str, new: SourceNew) -> tuple[VendorOptions, Secret | None]:
     _reject_auth(new)
     return parse_options(provider, new.overrides()), _given_secret(provider, new.secret)
 
@@ -28,7 +28,7 @@ def read_secret(provider: str, body: SourceChange) -> Secret | None:
 
 
 async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> SourceRow:
-    options, secret = read_new(provider, new)
+    options, secret = validate_new(provider, new)
     _check_size_limit(ctx, new.max_payload_bytes, None)
     verify_token = _new_token(ctx).expose() if options.provider.uses_verify_token else None
     return await apply_change(

@@ -53,7 +53,7 @@ class _ScanPlan:
     over_deliveries: bool = False
 
 
-class History:
+class HistoryReader:
     """Paginated lists of receipts and deliveries."""
 
     def __init__(self, database: Database) -> None:

@@ -31,7 +31,7 @@ ACKED_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
-class EndpointRef:
+class WorkloadEndpoint:
     """An endpoint's name and id, and its tenant."""
 
     consumer: str
@@ -45,7 +45,7 @@ class BlockedEndpoints:
     """The endpoints that are blocked for the same reason. `total` counts them, and `first` lists the first few."""
 
     total: int
-    first: Sequence[EndpointRef]
+    first: Sequence[WorkloadEndpoint]
 
     def __add__(self, other: BlockedEndpoints) -> BlockedEndpoints:
         return BlockedEndpoints(self.total + other.total, [*self.first, *other.first][:MAX_CONSUMERS])
@@ -61,7 +61,7 @@ class EndpointQueueSummary:
     late_seconds: float
     gates: Mapping[str, BlockedEndpoints]
     open_breakers: int
-    with_open_breaker: Sequence[EndpointRef]
+    with_open_breaker: Sequence[WorkloadEndpoint]
     failing: Sequence[UUID] = ()
     """The first few active endpoints that are failing. A summary that 0.3.0 stored lacks them."""
 

@@ -14,7 +14,7 @@ from relay.domain.telemetry.events import Loop
 
 
 @dataclass(frozen=True, slots=True)
-class History:
+class JobTable:
     """How a table keeps the jobs that users start, read and cancel.
 
     It needs the columns `id` and `status`, those that the fields below use, and an index named `TABLE_running`.
@@ -54,7 +54,7 @@ class JobKind:
     """The columns that a step receives. They include the key, `tenant` and `failures`."""
     on_failure: str = ""
     """Further assignments when the job backs off for $4 seconds."""
-    history: History | None = None
+    history: JobTable | None = None
 
     def statement(self, name: str) -> str:
         """Return the name of this kind's copy of a shared statement."""
@@ -69,14 +69,14 @@ REPLAYS = JobKind(
     unfinished="j.status = 'running' or j.listed is not null",
     # See advance_replay.
     on_failure=", due_at = greatest(j.due_at, now() + 2 * $4 * interval '1 second')",
-    history=History("replays_of_endpoint", owner="endpoint_id", age="id"),
+    history=JobTable("replays_of_endpoint", owner="endpoint_id", age="id"),
 )
 RECOVERIES = JobKind(
     "recovery",
     Loop.REPLAYER,
     "recoveries",
     index="recoveries_running",
-    history=History(
+    history=JobTable(
         "recoveries_of_tenant", prunable="not exists (select from recovery_tasks t where t.recovery_id = j.id offset 0)"
     ),
 )
@@ -94,7 +94,7 @@ BULK_JOBS = JobKind(
     Loop.REPLAYER,
     "dead_letter_jobs",
     index="dead_letter_jobs_running",
-    history=History("dead_letter_jobs_of_tenant", on_cancel="status = 'canceled'"),
+    history=JobTable("dead_letter_jobs_of_tenant", on_cancel="status = 'canceled'"),
 )
 ORDER_CHANGES = JobKind(
     "ordering change",

@@ -101,9 +101,9 @@ class Appended(NamedTuple):
     Attributes:
         position: The event's journal position, or None for a conflict or if the event was rate limited.
         response: If the request is a retry, the response to the original request.
-        earlier: If the request is a retry, the original receipt id.
+        original_receipt_id: If the request is a retry, the original receipt id.
         lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
-        timeline: The commit's PostgreSQL timeline, for `Barrier.confirmed`, or 0 if there is nothing to wait for.
+        timeline: The commit's PostgreSQL timeline, for `QuorumBarrier.confirmed`, or 0 if there is nothing to wait for.
         is_closed: Whether the receipt closed at once with the outcome `no_subscribers`.
         wait_seconds: If the event was rate limited, the time until its tenant may post again.
         has_newer_rules: Whether the routing rules have changed, though not for this event's tenant.
@@ -112,7 +112,7 @@ class Appended(NamedTuple):
     result: AppendResult
     position: JournalPosition | None
     response: bytes | None
-    earlier: UUID | None = None
+    original_receipt_id: UUID | None = None
     lsn_before: int = 0
     timeline: int = 0
     is_closed: bool = False

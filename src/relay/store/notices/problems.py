@@ -26,7 +26,7 @@ _WATCH_BATCH = 500
 """The most subjects in one statement. An organization can have one for each of its customers."""
 
 
-class Suspect(NamedTuple):
+class TenantToCheck(NamedTuple):
     """A tenant that may be due a notice about these endpoints and sources. `owner` is its top-level tenant."""
 
     owner: str
@@ -40,9 +40,11 @@ class ProblemStore:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def suspects(self, operators: Collection[str]) -> list[Suspect]:
+    async def suspects(self, operators: Collection[str]) -> list[TenantToCheck]:
         """Return the suspects, ordered by owner. They include the `operators` tenants that have recipients."""
-        return await self._database.fetch("find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=Suspect)
+        return await self._database.fetch(
+            "find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=TenantToCheck
+        )
 
     async def watch(
         self, subjects: Mapping[str, Collection[UUID]], batch: int = _WATCH_BATCH

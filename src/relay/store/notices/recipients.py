@@ -72,7 +72,7 @@ class Recipient:
         return timedelta(seconds=self.notify_after_seconds or default)
 
 
-class Lease(NamedTuple):
+class RecipientLease(NamedTuple):
     """The right to send a recipient a notice, and to change its memory."""
 
     tenant: str
@@ -134,16 +134,16 @@ class RecipientStore:
                 await _record_sent(connection, recipient, lease, notice.kind, memory.awaiting(keys, receipt), receipt)
         return lease is not None
 
-    async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
+    async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> RecipientLease | None:
         """Lease a recipient for an email, unless another dispatcher has changed it since it was read."""
         async with self._database.connection() as connection:
             return await _lease(connection, recipient, token, duration)
 
-    async def record_sent(self, recipient: Recipient, lease: Lease, kind: Kind, memory: Memory) -> None:
+    async def record_sent(self, recipient: Recipient, lease: RecipientLease, kind: Kind, memory: Memory) -> None:
         async with self._database.transaction() as connection:
             await _record_sent(connection, recipient, lease, kind, memory, None)
 
-    async def record_failed(self, lease: Lease, error: str, delay: timedelta) -> None:
+    async def record_failed(self, lease: RecipientLease, error: str, delay: timedelta) -> None:
         await self._database.execute("record_email_failed", *lease, error, delay)
 
     async def prune(self) -> None:
@@ -155,18 +155,25 @@ class RecipientStore:
         return await self._database.fetch("failing_emails", limit, into=FailingEmails)
 
 
-async def _lease(connection: Connection, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
-    lease = Lease(recipient.tenant, recipient.address, token)
+async def _lease(
+    connection: Connection, recipient: Recipient, token: UUID, duration: timedelta
+) -> RecipientLease | None:
+    lease = RecipientLease(recipient.tenant, recipient.address, token)
     return lease if await on(connection).fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
 
 
-async def _record_memory(connection: Connection, lease: Lease, memory: Memory) -> None:
+async def _record_memory(connection: Connection, lease: RecipientLease, memory: Memory) -> None:
     columns = older_releases.stored_form(memory), *older_releases.write_memory(memory)
     await on(connection).execute("record_memory", *lease, *map(_json, columns))
 
 
 async def _record_sent(
-    connection: Connection, recipient: Recipient, lease: Lease, kind: Kind, memory: Memory, receipt: UUID | None
+    connection: Connection,
+    recipient: Recipient,
+    lease: RecipientLease,
+    kind: Kind,
+    memory: Memory,
+    receipt: UUID | None,
 ) -> None:
     limit = CUSTOMER_LIMIT if recipient.is_customer else TEAM_LIMIT
     cost = limit.refill  # A notice's cost against the rate limit is a length of time.

@@ -16,7 +16,7 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from relay.store.db import statements
 from relay.store.db.calls import Connection
 from relay.store.db.database import Database, discard_connection
@@ -55,7 +55,7 @@ class ReadyQueue:
     endpoint_id: UUID
     block_marker: str | None
     rows: tuple[ReadyDelivery, ...]
-    holder: Holder
+    holder: CapacityHolder
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +85,7 @@ class PublisherSession:
         The limit for each endpoint is `max_per_endpoint` times the number of running dispatchers.
         """
         rows = await self._find_ready(after, max_per_endpoint, None)
-        responsive = [row for row in rows if row["standing"] == Standing.RESPONSIVE]
+        responsive = [row for row in rows if row["standing"] == EndpointStanding.RESPONSIVE]
         open_count = sum(1 for row in responsive if row["capacity"] > 0)
         is_truncated = len(rows) >= MAX_ENDPOINTS or open_count >= MAX_OPEN_ENDPOINTS
         return ReadyScan(

@@ -24,7 +24,7 @@ from relay.store.db.calls import Connection
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.journal.payload_memory import LARGE_BYTES, claim_turn
-from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
+from relay.store.queue.limits import FULL_ALLOWANCE, ClaimAllowance, QueueLimits
 from relay.store.replication.quorum import XidEpoch
 
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
@@ -37,7 +37,7 @@ PROBE_GRACE_SECONDS = 5.0
 """How long to wait after a circuit breaker's trial request times out before allowing another one."""
 
 _BRIEF_BLOCKS = (None, DeferralReason.ENDPOINT_CONCURRENCY, DeferralReason.RATE_LIMIT)
-"""The values of `Remainder.blocked_by` that mean no block, or one that ends soon."""
+"""The values of `UnclaimedBacklog.blocked_by` that mean no block, or one that ends soon."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
@@ -62,7 +62,7 @@ SelectPayloads = Callable[[Sequence[LargePayload]], Mapping[LargePayload, bytes 
 """Returns the payloads that the caller has memory for, each with its content if the caller already has that."""
 
 
-class Remainder(NamedTuple):
+class UnclaimedBacklog(NamedTuple):
     """The pending deliveries that a claim left at one endpoint.
 
     Attributes:
@@ -102,7 +102,7 @@ class Claim:
     """
 
     deliveries: list[ClaimedDelivery] = field(default_factory=list)
-    remainders: dict[UUID, Remainder] = field(default_factory=dict)
+    remainders: dict[UUID, UnclaimedBacklog] = field(default_factory=dict)
     contended: bool = False
     newly_blocked: tuple[tuple[EndpointRef, DeferralReason], ...] = ()
     suspect: set[UUID] = field(default_factory=set)
@@ -139,7 +139,7 @@ class LeaseRequest(NamedTuple):
     batch: int
     token: UUID
     lease_seconds: float
-    allowance: Allowance
+    allowance: ClaimAllowance
     quorum: bool
 
     def shares(self) -> list[int]:
@@ -207,7 +207,7 @@ class ClaimStore:
         batch: int,
         token: UUID,
         lease_seconds: float,
-        allowance: Allowance = FULL_ALLOWANCE,
+        allowance: ClaimAllowance = FULL_ALLOWANCE,
         quorum: bool = False,
         select_payloads: SelectPayloads = dict.fromkeys,
     ) -> Claim:
@@ -337,9 +337,11 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
                 name, tenant = row["newly_blocked_names"]
                 claim.newly_blocked += ((EndpointRef(name, tenant, endpoint), blocked_by),)
     if (refill_seconds := row.get("refill_seconds")) is not None:
-        claim.remainders[endpoint] = Remainder(refill_seconds, row["claimed_count"], blocked_by, awaits_tokens=True)
+        claim.remainders[endpoint] = UnclaimedBacklog(
+            refill_seconds, row["claimed_count"], blocked_by, awaits_tokens=True
+        )
     elif row["revisit_seconds"] is not None:
-        claim.remainders[endpoint] = Remainder(row["revisit_seconds"], row["claimed_count"], blocked_by)
+        claim.remainders[endpoint] = UnclaimedBacklog(row["revisit_seconds"], row["claimed_count"], blocked_by)
 
 
 def _add_delivery(

@@ -12,7 +12,7 @@ UNBOUNDED = 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
-class Allowance:
+class ClaimAllowance:
     """Limits on how many more deliveries this process may claim.
 
     Attributes:
@@ -33,7 +33,7 @@ class Allowance:
     is_rate_limited: bool = False
 
 
-FULL_ALLOWANCE = Allowance()
+FULL_ALLOWANCE = ClaimAllowance()
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,7 +31,7 @@ FIRST_CHANGE_BATCH, CHANGE_BATCH = 2_500, 1_000
 
 
 @dataclass(frozen=True, slots=True)
-class Release:
+class ParkedReleaseResult:
     """The result of one attempt to release parked deliveries.
 
     Attributes:
@@ -58,14 +58,14 @@ class OrderingStore:
         self._releases = releases
         self._next_tenant = ""
 
-    async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
+    async def release(self, *, batch: int = RELEASE_BATCH) -> ParkedReleaseResult:
         """Check `batch` marked keys, divided between tenants, and release each key's next delivery if it is ready."""
         async with self._releases.connection() as connection:
             (row,) = await connection.fetch(statements.text("release_ordered"), batch, self._next_tenant)
         self._next_tenant = row["resume_from"]
         outcomes = Counter(ReceiptOutcome(outcome) for _, outcome in row["closed"])
         closed = [ReceiptsClosed(outcome, count) for outcome, count in outcomes.items()]
-        return Release(
+        return ParkedReleaseResult(
             row["released"], row["endpoints"], row["has_more"], row["is_used"], closed, row["next_timer_seconds"]
         )
 

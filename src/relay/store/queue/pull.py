@@ -13,12 +13,12 @@ import msgspec
 
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
+from relay.domain.delivery.pull import BATCH_EXPIRED, LeasedDelivery, PullLease
 from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
-from relay.store.queue.ordering import OrderingStore, Release
+from relay.store.queue.ordering import OrderingStore, ParkedReleaseResult
 from relay.store.queue.outcomes import RecordResult
 from relay.store.queue.sweep import Sweep
 
@@ -59,7 +59,7 @@ class PullQueue:
         seconds: float,
         max_bytes: int,
         isolate_after: int,
-    ) -> tuple[list[PulledDelivery], list[Lease]]:
+    ) -> tuple[list[PulledDelivery], list[PullLease]]:
         """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal.
 
         A delivery is leased by itself if its last lease expired and it has had `isolate_after` attempts.
@@ -74,10 +74,10 @@ class PullQueue:
             rows = await fetch(rows[0]["bytes"])
         if not rows:
             payload_memory.release()
-        missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
+        missing = [PullLease(row["id"], token) for row in rows if row["event_id"] is None]
         return [_pulled(row) for row in rows if row["event_id"] is not None], missing
 
-    async def release_ordered(self) -> Release:
+    async def release_ordered(self) -> ParkedReleaseResult:
         """Make the ordered deliveries due whose turn has come, without waiting for a dispatcher to do so."""
         return await OrderingStore(self._database).release()
 
@@ -86,7 +86,7 @@ class PullQueue:
         return {row[0] for row in await self._database.fetch("ready_endpoints", endpoints)}
 
     async def find(
-        self, endpoint: UUID, leases: Collection[Lease], *, with_origin: bool = False
+        self, endpoint: UUID, leases: Collection[PullLease], *, with_origin: bool = False
     ) -> list[LeasedDelivery]:
         """Return the deliveries that still have these leases. `with_origin` also identifies vendor and test events."""
         rows = await self._database.fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
@@ -103,11 +103,11 @@ class PullQueue:
         )
         return [found[row["id"]] for row in kept]
 
-    async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
+    async def find_lapsed(self, endpoint: UUID, leases: Collection[PullLease]) -> dict[UUID, UUID]:
         """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""
         return {row[0]: row[1] for row in await self._database.fetch("find_lapsed_leases", endpoint, *_columns(leases))}
 
-    async def extend(self, endpoint: UUID, leases: Collection[Lease], seconds: float) -> int:
+    async def extend(self, endpoint: UUID, leases: Collection[PullLease], seconds: float) -> int:
         """Make the unexpired leases last at least `seconds` from now, and return their number."""
         return len(await self._database.fetch("extend_leases", endpoint, *_columns(leases), seconds))
 
@@ -128,5 +128,5 @@ def dead_lettered(
     ]
 
 
-def _columns(leases: Collection[Lease]) -> tuple[list[UUID], list[UUID]]:
+def _columns(leases: Collection[PullLease]) -> tuple[list[UUID], list[UUID]]:
     return [lease.delivery_id for lease in leases], [lease.token for lease in leases]

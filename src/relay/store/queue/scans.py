@@ -1,6 +1,6 @@
 """Find the endpoints that have deliveries to claim.
 
-An endpoint's `Holder` is its tenant and its standing, which says how likely the endpoint is to respond soon.
+An endpoint's `CapacityHolder` is its tenant and its standing, which says how likely the endpoint is to respond soon.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.delivery.shares import Holder, Standing
+from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from relay.store.db import statements
 from relay.store.db.calls import Connection
 from relay.store.db.database import Database
@@ -29,7 +29,7 @@ SCAN_SIZE = 512
 class Ownership:
     """The holders of some endpoints. If there are any, `has_several_tenants` describes the whole installation."""
 
-    holders: Mapping[UUID, Holder] = field(default_factory=dict)
+    holders: Mapping[UUID, CapacityHolder] = field(default_factory=dict)
     has_several_tenants: bool = True
 
 
@@ -105,8 +105,8 @@ async def scan_page(
     )
 
 
-def holder_of(row: asyncpg.Record) -> Holder:
-    return Holder(sys.intern(row["tenant"]), Standing(row["standing"]))
+def holder_of(row: asyncpg.Record) -> CapacityHolder:
+    return CapacityHolder(sys.intern(row["tenant"]), EndpointStanding(row["standing"]))
 
 
 def _ownership(rows: Sequence[asyncpg.Record]) -> Ownership:

@@ -90,7 +90,7 @@ class _Waiter(NamedTuple):
     now: bool
 
 
-class Barrier:
+class QuorumBarrier:
     """Waits until commits have reached enough standbys. Use it inside `async with barrier.running():`.
 
     `quorum` is the number of servers that must have a commit, including the primary. `seconds` is each caller's
@@ -119,7 +119,7 @@ class Barrier:
         self._wakeup = asyncio.Event()
         self._missing_since: float | None = None
         self._barrier_pid: int | None = None  # The backend process whose commit is waiting for standbys.
-        self.missing: str | None = None
+        self.unavailable_reason: str | None = None
         """Why the quorum is unavailable, or None while it is available."""
         self.timeline = 0
         """The server's timeline at the last check."""
@@ -188,7 +188,7 @@ class Barrier:
                     continue
                 async with asyncio.timeout(self._longest_seconds):
                     status = await self._check_standbys(
-                        probing=self.missing is not None or any(waiter.now for waiter in waiters)
+                        probing=self.unavailable_reason is not None or any(waiter.now for waiter in waiters)
                     )
                 await self._handle_status(status, waiters)
             except TimeoutError:
@@ -208,7 +208,7 @@ class Barrier:
         Normally, that is when a caller asks for one. While too few standbys are available, checks also run
         periodically.
         """
-        if self.missing is None:
+        if self.unavailable_reason is None:
             await self._wakeup.wait()
         elif not self._waiting:
             await self._runtime.sleep(MISSING_PAUSE_SECONDS)
@@ -303,13 +303,13 @@ class Barrier:
         if self._missing_since is None:
             self._missing_since = self._runtime.monotonic()
             self._emit(QuorumLost(reason))
-        self.missing = reason
+        self.unavailable_reason = reason
         self._wakeup.set()  # Start probing, because rejected callers will not trigger checks.
 
     def _mark_quorum_regained(self) -> None:
         if self._missing_since is not None:
             self._emit(QuorumRegained(self._runtime.monotonic() - self._missing_since))
-        self._missing_since = self.missing = None
+        self._missing_since = self.unavailable_reason = None
 
     async def _cancel_barriers(self) -> None:
         """Cancel this process's abandoned synchronous commit, and any left waiting by killed processes."""

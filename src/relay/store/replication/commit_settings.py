@@ -19,7 +19,7 @@ class CommitSettings:
     Attributes:
         standby_names: The value of `synchronous_standby_names`.
         level: The session's `synchronous_commit`. It is the server's own only in a `SERVER_DEFAULT` pool.
-        epoch: The server's start time, for `Barrier.confirmed` at quorum 1. None if there are no synchronous standbys.
+        epoch: The server's start time, for `QuorumBarrier.confirmed` at quorum 1. None without synchronous standbys.
     """
 
     fsync: bool

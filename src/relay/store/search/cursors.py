@@ -10,9 +10,9 @@ from base64 import b64decode, b64encode
 
 from relay.domain.auth.secret import Secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
-from relay.store.search.events import Position
+from relay.store.search.events import SearchPosition
 
-_PLAIN_BYTES = len(Position().to_bytes())
+_PLAIN_BYTES = len(SearchPosition().to_bytes())
 """The length of a position in the first pass."""
 _PURPOSE = "at:"
 """Keeps a stored secret's ciphertext from being accepted as a cursor."""
@@ -24,18 +24,18 @@ class SearchCursors:
     def __init__(self, vault: Vault) -> None:
         self._vault = vault
 
-    def write(self, position: Position) -> bytes:
+    def write(self, position: SearchPosition) -> bytes:
         raw = position.to_bytes()
         return raw if len(raw) == _PLAIN_BYTES else self._vault.encrypt(Secret(_PURPOSE + b64encode(raw).decode()))
 
-    def read(self, raw: bytes) -> Position:
+    def read(self, raw: bytes) -> SearchPosition:
         """Return the position, or raise `ValueError`."""
         if len(raw) == _PLAIN_BYTES:
-            return Position.from_bytes(raw)
+            return SearchPosition.from_bytes(raw)
         try:
             text = self._vault.decrypt(raw).expose()
         except DecryptionFailed:
             raise ValueError("no key decrypts the cursor") from None
         if not text.startswith(_PURPOSE):
             raise ValueError("the ciphertext is not a cursor")
-        return Position.from_bytes(b64decode(text.removeprefix(_PURPOSE)))
+        return SearchPosition.from_bytes(b64decode(text.removeprefix(_PURPOSE)))

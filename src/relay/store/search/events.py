@@ -36,7 +36,7 @@ from relay.store.history.listing import NEWEST, OLDEST, load_receipts
 from relay.store.history.receipts import ReceiptView
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.search.index import IdRange, likely_ranges, millisecond_of
-from relay.store.search.matcher import Candidate, Matcher, Pass, Query
+from relay.store.search.matcher import Candidate, Matcher, Query, SearchPass
 
 PAGE_SECONDS = 2.0
 
@@ -53,21 +53,21 @@ class SearchLimits:
     """How long a search may wait for each turn."""
 
 
-class Position(NamedTuple):
+class SearchPosition(NamedTuple):
     """Where a search continues: in the pass `current`, below the receipt ID `before`.
 
     `split` is where the first pass ended, and each later one starts. `found_words` says whether `WORDS` had a match.
     """
 
     before: UUID = NEWEST
-    current: Pass = Pass.RECENT
+    current: SearchPass = SearchPass.RECENT
     split: UUID = NEWEST
     found_words: bool = False
 
     @property
     def searched_to(self) -> UUID:
         """The ID down to which every match has been returned."""
-        return self.before if self.current in (Pass.RECENT, Pass.REST) else self.split
+        return self.before if self.current in (SearchPass.RECENT, SearchPass.REST) else self.split
 
     def to_bytes(self) -> bytes:
         """Encode the position. In the first pass, it is the same as any other list's."""
@@ -77,12 +77,12 @@ class Position(NamedTuple):
         return self.before.bytes + self.split.bytes + bytes([last_byte])
 
     @classmethod
-    def from_bytes(cls, raw: bytes) -> Position:
+    def from_bytes(cls, raw: bytes) -> SearchPosition:
         before, rest = UUID(bytes=raw[:16]), raw[16:]
         if not rest:
             return cls(before)
         split, last_byte = rest[:-1], rest[-1]
-        return cls(before, Pass(last_byte & 127), UUID(bytes=split), found_words=last_byte > 127)
+        return cls(before, SearchPass(last_byte & 127), UUID(bytes=split), found_words=last_byte > 127)
 
 
 class EventSearch:
@@ -95,8 +95,8 @@ class EventSearch:
         self._large_turns = FairLock()
 
     async def page(
-        self, query: Query, start: Position, *, limit: int, deliveries: int
-    ) -> Page[tuple[ReceiptView, Match], Position]:
+        self, query: Query, start: SearchPosition, *, limit: int, deliveries: int
+    ) -> Page[tuple[ReceiptView, Match], SearchPosition]:
         """Return the next matches, newest first. Raise `UnknownConsumer` as a list does."""
         if query.filters.until:
             start = start._replace(before=min(start.before, ids.first_at(query.filters.until)))
@@ -110,7 +110,7 @@ class EventSearch:
                 await walk.step()
                 if walk.large:
                     continue
-                if walk.is_page_ready or (walk.at.current is not Pass.RECENT and clock() >= deadline):
+                if walk.is_page_ready or (walk.at.current is not SearchPass.RECENT and clock() >= deadline):
                     return await walk.page(deliveries)
 
     @asynccontextmanager
@@ -130,7 +130,13 @@ class _Walk:
     """The progress of one page."""
 
     def __init__(
-        self, database: Database, query: Query, matcher: Matcher, limits: SearchLimits, start: Position, limit: int
+        self,
+        database: Database,
+        query: Query,
+        matcher: Matcher,
+        limits: SearchLimits,
+        start: SearchPosition,
+        limit: int,
     ) -> None:
         self.at = start
         self.is_page_ready = False
@@ -142,11 +148,11 @@ class _Walk:
         self._limits = limits
         self._limit = limit
         self._first = ids.first_at(query.filters.since) if query.filters.since else OLDEST
-        self._windows = deque(limits.windows if start.current is Pass.RECENT else ())
+        self._windows = deque(limits.windows if start.current is SearchPass.RECENT else ())
         # The parts of the current pass that remain to be read, down to `_planned_to`.
         self._ranges: deque[IdRange] = deque()
         self._planned_to = self._first
-        self._found: list[tuple[Position, Match]] = []
+        self._found: list[tuple[SearchPosition, Match]] = []
         self._is_finished = False
 
     async def step(self) -> None:
@@ -185,27 +191,27 @@ class _Walk:
         current, split = self.at.current, self.at.split
         if before > self._first:
             self.at = self.at._replace(before=before)
-            if current is Pass.RECENT and not self._windows:
-                self.at = Position(before, Pass.RECEIPT, before)
+            if current is SearchPass.RECENT and not self._windows:
+                self.at = SearchPosition(before, SearchPass.RECEIPT, before)
                 self._ranges.clear()
-        elif current in (Pass.RECENT, Pass.REST):
+        elif current in (SearchPass.RECENT, SearchPass.REST):
             self._is_finished = self.is_page_ready = True
         else:
-            self.at = self.at._replace(before=split, current=Pass(current + 1))
-            self.is_page_ready = self.at.current is Pass.REST and bool(self._found)
+            self.at = self.at._replace(before=split, current=SearchPass(current + 1))
+            self.is_page_ready = self.at.current is SearchPass.REST and bool(self._found)
 
     def _filters(self) -> ReceiptFilter | None:
         """Return the filters of the current pass, or None if it can find nothing."""
         query, filters = self._query, self._query.filters
         match self.at.current:
-            case Pass.RECEIPT if query.receipt is None:
+            case SearchPass.RECEIPT if query.receipt is None:
                 return None
-            case Pass.EVENT_ID:
+            case SearchPass.EVENT_ID:
                 return replace(filters, event_id=query.text) if filters.event_id in (None, query.text) else None
-            case Pass.SUBJECT:
+            case SearchPass.SUBJECT:
                 can_match = self._matcher.scope.subject_hashes and filters.subject in (None, query.subject)
                 return replace(filters, subject=query.subject) if can_match else None
-            case Pass.WORDS if not self._matcher.text.words:
+            case SearchPass.WORDS if not self._matcher.text.words:
                 return None
             case _:
                 return filters
@@ -213,9 +219,9 @@ class _Walk:
     async def _plan(self) -> tuple[list[IdRange], UUID]:
         """Return the ranges that the current pass must read next, and the lowest ID that this plan covers."""
         within = IdRange(self._first, self.at.before)
-        if self.at.current is Pass.WORDS:
+        if self.at.current is SearchPass.WORDS:
             return await self._likely(within)
-        if self.at.current is Pass.RECEIPT and self._query.receipt is not None:
+        if self.at.current is SearchPass.RECEIPT and self._query.receipt is not None:
             around = millisecond_of(self._query.receipt)
             within = IdRange(max(within.first, around.first), min(within.end, around.end))
         return [within], self._first
@@ -236,19 +242,19 @@ class _Walk:
                 continue
             its_pass, match = found
             receipt = event.receipt_id
-            if current is its_pass is Pass.WORDS:
+            if current is its_pass is SearchPass.WORDS:
                 self.at = self.at._replace(found_words=True)
-            if current is Pass.REST and its_pass is Pass.WORDS:
+            if current is SearchPass.REST and its_pass is SearchPass.WORDS:
                 # `WORDS` has returned this event only if the index led there. Otherwise, this pass must.
                 if self.at.found_words and receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
                     likely, checked_to = await self._likely(remaining)
                 if not any(id_range.first <= receipt < id_range.end for id_range in likely):
-                    its_pass = Pass.REST
-            if current in (Pass.RECENT, its_pass):
+                    its_pass = SearchPass.REST
+            if current in (SearchPass.RECENT, its_pass):
                 self._found.append((self.at._replace(before=receipt), match))
 
-    async def page(self, deliveries: int) -> Page[tuple[ReceiptView, Match], Position]:
+    async def page(self, deliveries: int) -> Page[tuple[ReceiptView, Match], SearchPosition]:
         matches = {position.before: match for position, match in self._found}
         async with self._database.snapshot() as connection:
             receipts = await load_receipts(connection, self._matcher.scope.tenants, list(matches), deliveries)

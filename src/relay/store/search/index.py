@@ -61,7 +61,7 @@ def millisecond_of(receipt: UUID) -> IdRange:
     return IdRange(UUID(int=first), UUID(int=first + MILLISECOND))
 
 
-class Lease(NamedTuple):
+class BlockLease(NamedTuple):
     """The right to build a block."""
 
     first_id: UUID
@@ -76,14 +76,14 @@ class WordIndex:
     database: Database
     block_events: int = BLOCK_EVENTS
 
-    async def claim(self, now: datetime) -> Lease | None:
+    async def claim(self, now: datetime) -> BlockLease | None:
         """Lease a block that needs building, or else a new one. Return None if there is none. May raise `StoreBusy`."""
         if self.database.is_disk_full:
             return None
         async with self.database.transaction() as connection:
-            lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
+            lease = await on(connection).fetch_one("claim_search_block", LEASE, into=BlockLease)
             if lease is None and await self._add_block(connection, now):
-                lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
+                lease = await on(connection).fetch_one("claim_search_block", LEASE, into=BlockLease)
             return lease
 
     async def _add_block(self, connection: Connection, now: datetime) -> bool:
@@ -109,7 +109,7 @@ class WordIndex:
         await sql.execute("insert_search_block", *block)
         return True
 
-    async def read(self, lease: Lease) -> BlockWords:
+    async def read(self, lease: BlockLease) -> BlockWords:
         """Collect the words of a leased block's events, in batches from the newest to the oldest."""
         words = BlockWords()
         unread = IdRange(lease.first_id, lease.end_id)
@@ -124,7 +124,7 @@ class WordIndex:
                 return words
             unread = unread._replace(end=rows[-1]["receipt_id"])
 
-    async def save(self, lease: Lease, words: BlockWords) -> None:
+    async def save(self, lease: BlockLease, words: BlockWords) -> None:
         """Store a block's words, unless an erasure or another process has ended the lease."""
         await self.database.execute("save_search_block", lease.first_id, lease.lease_token, *await words.encode())
 

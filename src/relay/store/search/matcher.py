@@ -28,7 +28,7 @@ _DIRECT_SHARE = 0.5
 """If the caller has this share of the events, reading the journal in order costs less than looking up each event."""
 
 
-class Pass(IntEnum):
+class SearchPass(IntEnum):
     """The passes of a search, in order. `relay.store.search.events` describes them. Cursors hold these numbers."""
 
     RECENT = 0
@@ -149,17 +149,17 @@ class Matcher:
             floor = found[-1].receipt_id
         return found, floor
 
-    async def match(self, event: Candidate) -> tuple[Pass, Match] | None:
+    async def match(self, event: Candidate) -> tuple[SearchPass, Match] | None:
         """Return the pass that the event belongs to and why it matches, or None if it does not."""
         text = self._query.text
         if not event.is_visible:
             return None
         if event.receipt_id == self._query.receipt:
-            return Pass.RECEIPT, Match("event_id", "", text, "")
+            return SearchPass.RECEIPT, Match("event_id", "", text, "")
         if event.event_id == text:
-            return Pass.EVENT_ID, Match("event_id", "", text, "")
+            return SearchPass.EVENT_ID, Match("event_id", "", text, "")
         if event.has_subject:
-            return Pass.SUBJECT, Match("subject", "", text, "")
+            return SearchPass.SUBJECT, Match("subject", "", text, "")
         if event.payload is not None:
             return await self._match_text(event, event.payload)
         async with turn(self._query.caller, event.size):
@@ -167,7 +167,7 @@ class Matcher:
             payload = await self._database.fetch_value("read_searched_payload", day, event.receipt_id)
             return None if payload is None else await self._match_text(event, payload)
 
-    async def _match_text(self, event: Candidate, payload: bytes) -> tuple[Pass, Match] | None:
+    async def _match_text(self, event: Candidate, payload: bytes) -> tuple[SearchPass, Match] | None:
         text, in_form = self.text, is_form(event.content_type)
         found = text.find("event_id", event.event_id.encode())
         for start in range(0, len(payload), INDEXED_BYTES):
@@ -186,4 +186,4 @@ class Matcher:
             both = b"%b %b" % (event.event_id.encode(), payload)
             found = found._replace(whole=has_words or text.has_folded_words(both, in_form=in_form))
         is_in_index = has_words and not is_late(event.receipt_id, event.committed_at)
-        return (Pass.WORDS if is_in_index else Pass.REST), found
+        return (SearchPass.WORDS if is_in_index else SearchPass.REST), found

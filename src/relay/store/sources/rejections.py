@@ -1,7 +1,8 @@
 """Store the rejected requests of vendor sources, so that they can be retried once the source is fixed.
 
 Each rejection is encrypted with its own key, which is stored as a secret. If the same request arrives again, it is
-added to the first one's row as a repeat, without its body. A `Copy` is one arrival, either the first or a repeat.
+added to the first one's row as a repeat, without its body. A `RequestCopy` is one arrival, either the first or a
+repeat.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_DAYS, KeptRequest, NewRejection, Retried, Usage
-from relay.domain.vendors.repeats import Copy, add_repeat, shown_cause, size_of
+from relay.domain.vendors.repeats import RequestCopy, add_repeat, shown_cause, size_of
 from relay.store.auth import audit
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
@@ -35,26 +36,26 @@ _NONCE = bytes(12)
 """A constant nonce is safe, because each key encrypts one request. Its repeats get random nonces."""
 
 
-class Position(NamedTuple):
+class RejectionPosition(NamedTuple):
     """A rejection's place in the order of arrival."""
 
     received_at: datetime
     id: UUID
 
 
-START = Position(ids.EPOCH, UUID(int=0))
+START = RejectionPosition(ids.EPOCH, UUID(int=0))
 
 Results = Sequence[Retried | str]
 """For each event among a request's copies, what became of it, or the cause for which it is still rejected."""
 
-Verify = Callable[[Sequence[Copy]], Awaitable[Results]]
+Verify = Callable[[Sequence[RequestCopy]], Awaitable[Results]]
 
 
 @dataclass(frozen=True, slots=True)
 class RejectionRow:
     """The parts of a rejection that may be shown. None of them was chosen by the sender."""
 
-    position: Position
+    position: RejectionPosition
     cause: str
     body_bytes: int
 
@@ -136,13 +137,13 @@ class RejectionStore:
         key = readable_secret(self._vault, encrypted_key)
         return None if key is None else AESGCM(bytes.fromhex(key.expose()))
 
-    async def page(self, source: SourceRow, after: Position, limit: int) -> tuple[list[RejectionRow], int]:
+    async def page(self, source: SourceRow, after: RejectionPosition, limit: int) -> tuple[list[RejectionRow], int]:
         """Return a source's rejections after a position, oldest first, and the number of all of them."""
         scope = (source.tenant, source.id, MAX_DAYS)
         async with self._database.connection() as connection:
             rows = await on(connection).fetch("list_rejections", *scope, *after, limit)
             total: int = await on(connection).fetch_value("count_rejections", *scope)
-        return [RejectionRow(Position(at, row_id), cause, size) for row_id, at, cause, size in rows], total
+        return [RejectionRow(RejectionPosition(at, row_id), cause, size) for row_id, at, cause, size in rows], total
 
     async def audit_retry(self, source: SourceRow, author: AuditActor) -> None:
         async with self._database.transaction() as connection:
@@ -157,7 +158,9 @@ class RejectionStore:
             await on(connection).execute("reset_rejection_counts", source.id)
             await _audit(connection, author, source, AuditAction.SOURCE_DISCARD_REJECTIONS, len(deleted))
 
-    async def retry_next(self, source: SourceRow, after: Position, verify: Verify) -> tuple[Position, Results] | None:
+    async def retry_next(
+        self, source: SourceRow, after: RejectionPosition, verify: Verify
+    ) -> tuple[RejectionPosition, Results] | None:
         """Pass the next rejection to `verify`, and delete it unless it is still rejected. Return None at the end.
 
         The row stays locked meanwhile. After a crash it is still there, so `verify` must be idempotent.
@@ -166,12 +169,12 @@ class RejectionStore:
             row = await on(connection).fetch_one("take_rejection", source.tenant, source.id, MAX_DAYS, *after)
             if row is None:
                 return None
-            position = Position(row["received_at"], row["id"])
+            position = RejectionPosition(row["received_at"], row["id"])
             if (cipher := self._cipher(row["ciphertext"])) is None:
                 return position, [Rejection.SECRET_UNREADABLE]
             first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
             repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
-            results = await verify([Copy(position.received_at, first), *repeats])
+            results = await verify([RequestCopy(position.received_at, first), *repeats])
             if causes := [str(result) for result in results if not isinstance(result, Retried)]:
                 await on(connection).execute("set_rejection_cause", position.id, shown_cause(causes))
             else:
@@ -179,15 +182,17 @@ class RejectionStore:
         return position, results
 
 
-def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[Copy], newest: UUID) -> bytes:
+def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[RequestCopy], newest: UUID) -> bytes:
     nonce = newest.bytes[-len(_NONCE) :]  # This is the random end of an ID that is used once.
     return nonce + cipher.encrypt(nonce, msgspec.msgpack.encode(repeats), None)
 
 
-def _decrypt_repeats(cipher: AESGCM, stored: bytes | None) -> list[Copy]:
+def _decrypt_repeats(cipher: AESGCM, stored: bytes | None) -> list[RequestCopy]:
     if stored is None:
         return []
-    return msgspec.msgpack.decode(cipher.decrypt(stored[: len(_NONCE)], stored[len(_NONCE) :], None), type=list[Copy])
+    return msgspec.msgpack.decode(
+        cipher.decrypt(stored[: len(_NONCE)], stored[len(_NONCE) :], None), type=list[RequestCopy]
+    )
 
 
 async def _audit(

@@ -40,7 +40,7 @@ class MessageFields:
     """The options that need no other content, each with a test that tells its value from data of the same name."""
 
 
-class Written(NamedTuple):
+class ScriptMessage(NamedTuple):
     """A script's message, and the names of its fields that are not sent."""
 
     message: dict[str, Any]
@@ -62,7 +62,9 @@ def count_items(part: object, name: str) -> int:
     return len(items) if isinstance(items, list) else 0
 
 
-def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool) -> Written | None:
+def read_message(
+    body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool
+) -> ScriptMessage | None:
     """Return the fields to send, or None if the output is data. A string is the message's text.
 
     `is_changed` says whether the output differs from the event's payload. `authorship.names` says whether the script's
@@ -91,7 +93,7 @@ def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, 
             message[name] = value
         else:
             omitted.append(name)
-    return Written(message, tuple(omitted))
+    return ScriptMessage(message, tuple(omitted))
 
 
 def _parse_within_limits(body: bytes) -> object:

@@ -22,7 +22,7 @@ from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.transports.connector import Network, SendFailed
 from relay.transports.login import Login
 from relay.transports.message import Message
-from relay.transports.rabbitmq.notices import Notices
+from relay.transports.rabbitmq.close_reasons import CloseAndBlockReasons
 from relay.transports.rabbitmq.url import MAX_SHORT_STRING_BYTES, PORTS, Exchange
 
 PERSISTENT = 2
@@ -69,7 +69,7 @@ class RabbitMqConnector:
             session = self._open_session()
             result = await session.publish(message, patience=(deadline - self._network.clock()) * ALARM_PATIENCE)
             # Retry only if the server's channel limit ended the connection. Each retry halves the number of channels.
-            hit_channel_limit = result is session.failure and session.notices.channel_limit is not None
+            hit_channel_limit = result is session.failure and session.reasons.channel_limit is not None
             if not hit_channel_limit or session.max_channels == 1:
                 return result
 
@@ -79,7 +79,7 @@ class RabbitMqConnector:
         if now >= self._reduced_until:
             self._max_channels, self._reduced_until = MAX_CHANNELS, inf
         if session is None or session.has_ended:
-            if session is not None and (limit := session.notices.channel_limit) is not None:
+            if session is not None and (limit := session.reasons.channel_limit) is not None:
                 # Take only half, because other workers and applications share the limit.
                 self._max_channels = max(1, min(limit, session.max_channels) // 2)
                 self._reduced_until = now + CHANNEL_LIMIT_SECONDS
@@ -98,7 +98,7 @@ class _Session(aiormq.TransportFactory):
     def __init__(self, exchange: Exchange, login: Login, network: Network) -> None:
         self.max_channels = 0
         """The most channels to open. The connector sets this before each message, and never lowers it."""
-        self.notices = Notices()
+        self.reasons = CloseAndBlockReasons()
         self.failure: SendResult | None = None
         self._exchange = exchange
         self._network = network
@@ -191,12 +191,12 @@ class _Session(aiormq.TransportFactory):
         return False
 
     def _alarm_result(self) -> SendResult:
-        return results.throttled(f"RabbitMQ is blocking publishers because of an alarm: {self.notices.block_reason}")
+        return results.throttled(f"RabbitMQ is blocking publishers because of an alarm: {self.reasons.block_reason}")
 
     def _explain(self, error: BaseException) -> SendResult:
         """Classify the end of the connection, in RabbitMQ's own words if it gave a reason."""
-        failure, reason = connection_failure(error), self.notices.close_reason
-        if self.notices.channel_limit is not None:
+        failure, reason = connection_failure(error), self.reasons.close_reason
+        if self.reasons.channel_limit is not None:
             return results.throttled(reason)
         if not reason:
             return failure
@@ -205,7 +205,7 @@ class _Session(aiormq.TransportFactory):
 
     def note_received(self, data: bytes) -> None:
         """Read RabbitMQ's reasons from incoming bytes, and drop the connection if the server sends too much."""
-        self.notices.feed(data)
+        self.reasons.feed(data)
         self._unexplained_bytes += len(data)
         if self._unexplained_bytes > self._returnable_bytes + MAX_UNEXPECTED_BYTES:
             self.end(results.failed(ErrorClass.PROTOCOL, "the server's response exceeded the size limit"))

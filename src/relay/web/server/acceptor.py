@@ -3,8 +3,8 @@
 Event loops normally accept all pending connections at once, so one worker would get a whole burst of long-lived
 connections. Accepting one connection per loop iteration spreads them across the workers.
 
-Each connection gets a `ConnectionAccount`, which counts its memory until it authenticates. `relay.web.anonymous` uses
-these to shed (close) unauthenticated connections under pressure.
+Each connection gets a `ConnectionMemoryAccount`, which counts its memory until it authenticates. `relay.web.anonymous`
+uses these to shed (close) unauthenticated connections under pressure.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from contextlib import suppress
 from functools import partial
 
 from relay.process.sockets import BACKLOG
-from relay.web.anonymous import AnonymousConnections, ConnectionAccount
+from relay.web.anonymous import AnonymousConnections, ConnectionMemoryAccount
 from relay.web.server.tls import HANDSHAKE_ACCOUNT
 
 PAUSE_SECONDS = 1.0
@@ -36,7 +36,7 @@ class Acceptor:
     def __init__(
         self,
         listener: socket.socket,
-        make_protocol: Callable[[ConnectionAccount], asyncio.Protocol],
+        make_protocol: Callable[[ConnectionMemoryAccount], asyncio.Protocol],
         anonymous: AnonymousConnections,
         tls: ssl.SSLContext | None,
         handshake_seconds: float,
@@ -125,7 +125,9 @@ class Acceptor:
         return True
 
     async def _open(self, connection: socket.socket) -> None:
-        account = ConnectionAccount(self._anonymous, partial(_interrupt, connection), is_tls=self._tls is not None)
+        account = ConnectionMemoryAccount(
+            self._anonymous, partial(_interrupt, connection), is_tls=self._tls is not None
+        )
         HANDSHAKE_ACCOUNT.set(account)
         try:
             await self._loop.connect_accepted_socket(

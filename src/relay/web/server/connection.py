@@ -5,7 +5,7 @@ problem documents. Plaintext connections are closed gracefully, so that a client
 a TCP reset.
 
 An `Exchange` is one request with its response. A request's head is its request line and headers. Until a request
-authenticates, a `ConnectionAccount` counts its memory, and `relay.web.anonymous` may shed (close) the connection.
+authenticates, a `ConnectionMemoryAccount` counts its memory, and `relay.web.anonymous` may shed (close) the connection.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import Protocol, cast
 from starlette.types import ASGIApp, Scope
 
 from relay.store.journal.payload_memory import RESERVATION, Reservation
-from relay.web.anonymous import ACCOUNT, ConnectionAccount
+from relay.web.anonymous import ACCOUNT, ConnectionMemoryAccount
 from relay.web.auth.certificates import PEER
 from relay.web.problems import ErrorCode, Problem
 from relay.web.server.exchange import Exchange, encode_closing
@@ -69,7 +69,7 @@ class HttpConnection(asyncio.Protocol):
         peers: PeerIdentifier,
         timeouts: ConnectionTimeouts,
         active: dict[asyncio.Task[None], HttpConnection],
-        account: ConnectionAccount,
+        account: ConnectionMemoryAccount,
         *,
         is_lenient: bool = False,
     ) -> None:

@@ -14,9 +14,9 @@ from pathlib import Path
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
-from relay.web.anonymous import ConnectionAccount
+from relay.web.anonymous import ConnectionMemoryAccount
 
-HANDSHAKE_ACCOUNT: ContextVar[ConnectionAccount] = ContextVar("handshake_account")
+HANDSHAKE_ACCOUNT: ContextVar[ConnectionMemoryAccount] = ContextVar("handshake_account")
 """The memory counter of the connection that is being opened, which `relay.web.anonymous` uses to enforce its limits.
 
 The event loop offers no other way to pass it to a handshake.
@@ -29,7 +29,7 @@ _MAX_MESSAGE_BYTES = 128 * 1024
 class _MeteredSession(ssl.SSLObject):
     """A TLS session that counts the memory of its handshake, which the HTTP protocol never sees."""
 
-    account: ConnectionAccount
+    account: ConnectionMemoryAccount
     incoming: ssl.MemoryBIO
     outgoing: ssl.MemoryBIO
     _reserved = 0  # The bytes currently counted for an incomplete handshake message.

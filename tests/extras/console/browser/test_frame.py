@@ -8,7 +8,7 @@ import httpx
 import pytest
 from playwright.async_api import expect
 
-from relay.extras.console.notices import NOTICES
+from relay.extras.console.flash_messages import FLASH_MESSAGES
 from relay.extras.console.rendering import NAVIGATION
 from tests.extras.console.browser.conftest import Visitor, http_client, session_token, sign_in
 from tests.support.browser import WITHOUT_SCRIPT, PageMonitor
@@ -42,7 +42,7 @@ async def has_session_ended(monitor: PageMonitor) -> bool:
 async def test_admin_key_signs_in(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     await expect(page.locator("#now")).to_be_visible()
-    await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_in"])
+    await expect(page.get_by_role("status")).to_have_text(FLASH_MESSAGES["signed_in"])
 
 
 @pytest.mark.slow
@@ -76,7 +76,7 @@ async def test_wrong_key_is_rejected_and_not_echoed(visitor: Visitor) -> None:
 async def test_sign_in_and_out_work_without_javascript(visitor: Visitor) -> None:
     _, page = await visitor.signed_in(WITHOUT_SCRIPT)
     await page.get_by_role("button", name="Sign out").click()
-    await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_out"])
+    await expect(page.get_by_role("status")).to_have_text(FLASH_MESSAGES["signed_out"])
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from urllib.parse import urljoin
 import pytest
 from playwright.async_api import Page, expect
 
-from relay.extras.console.notices import NOTICES
+from relay.extras.console.flash_messages import FLASH_MESSAGES
 from tests.extras.console.browser.conftest import Visitor, wait_until_live
 from tests.support.showcase import RETRY_LATER, Showcase
 
@@ -31,7 +31,7 @@ async def test_receipt_page_updates_live_after_redrive(visitor: Visitor) -> None
     other = await monitor.context.new_page()
     await other.goto(f"/console/receipts/{receipt}")
     await other.locator('form[action$="/redrive"] button').click()
-    await expect(other.get_by_role("status").first).to_have_text(NOTICES["redriven"])
+    await expect(other.get_by_role("status").first).to_have_text(FLASH_MESSAGES["redriven"])
     await other.locator("label:has([value=request])").click()
 
     for each in (page, other):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.async_api import expect
 
-from relay.extras.console.notices import NOTICES
+from relay.extras.console.flash_messages import FLASH_MESSAGES
 from tests.extras.console.browser.conftest import Visitor
 
 
@@ -24,6 +24,6 @@ async def test_failure_is_explained_in_three_clicks_and_redriven_in_one_more(vis
     await expect(main.locator("[data-cause]")).to_contain_text("422")
 
     await main.get_by_role("button", name="Resend").click()
-    await expect(page.get_by_role("status").first).to_have_text(NOTICES["redriven"])
+    await expect(page.get_by_role("status").first).to_have_text(FLASH_MESSAGES["redriven"])
     deliveries = relay.call("GET", f"/v1/receipts/{lost}")["deliveries"]
     assert {each["consumer"]: each["generation"] for each in deliveries}["warehouse"] == 1

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.extras.ui.timeline.diagram import MARKER_WIDTH, MIN_WIDTH, Swimlane, scale_for, stations, swimlane
+from relay.extras.ui.timeline.diagram import MARKER_WIDTH, MIN_WIDTH, Swimlane, scale_for, stage_summaries, swimlane
 from relay.extras.ui.timeline.time_scale import LEFT, RIGHT, TimeScale, fit_scale
 from relay.wording.timeline import steps
 from tests.support.receipts import RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
@@ -140,7 +140,7 @@ def test_each_resend_is_marked() -> None:
     ],
 )
 def test_stages_show_where_an_event_is(document: Mapping[str, Any], sent: str, confirmed: str) -> None:
-    found = {each.stage.code: each.passage for each in stations(document)}
+    found = {each.stage.code: each.status for each in stage_summaries(document)}
     assert found == {"B1": "passed", "B2": "passed", "B3": sent, "B4": confirmed}
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from relay.domain.auth.audit import AuditAction
 from relay.domain.quorum import ReplicationSettings, parse_standby_names
-from relay.extras.console.notices import NOTICES
+from relay.extras.console.flash_messages import FLASH_MESSAGES
 from relay.extras.console.pages.settings.audit import action_label
 from relay.extras.console.pages.settings.durability import describe_commit, describe_durability
 from relay.extras.console.sessions import SESSION_SECONDS
@@ -366,7 +366,7 @@ async def test_removing_selected_tenant_returns_to_own_tenant(
     await harness.relay.credentials.tenant("acct_acme")
     await browser.get(f"{TENANTS}?tenant=acct_acme")
     removed = await browser.post(f"{TENANTS}/acct_acme/remove?tenant=acct_acme")
-    assert (await browser.get(removed.location)).texts('role="status"') == [NOTICES["tenant_removed"]]
+    assert (await browser.get(removed.location)).texts('role="status"') == [FLASH_MESSAGES["tenant_removed"]]
 
 
 @pytest.mark.parametrize("tenant", ["acct_missing", HOSTILE])

@@ -13,9 +13,9 @@ from relay.admin.doctor import Level
 from relay.admin.doctor.api import open_api
 from relay.admin.doctor.remote import diagnose_through_api
 from relay.api_client import ApiClient
-from relay.extras.mcp.disclosure import Disclosure
 from relay.extras.mcp.overview import list_problems
 from relay.extras.mcp.reader import Reader
+from relay.extras.mcp.redaction import OutputRedactor
 from relay.settings import read
 from tests.extras.console.harness import ConsoleHarness
 from tests.gateway.api.harness import DEADLINE
@@ -66,6 +66,6 @@ class Views:
     def _mcp(self, key):
         options = {"headers": [bearer(key)], "timeout": DEADLINE, "trust_env": False, "verify": NO_CA_CONTEXT}
         with httpx.Client(base_url=self._url, **options) as http:
-            response = list_problems(Reader(ApiClient(http), None, Disclosure(key, payloads=False)))
+            response = list_problems(Reader(ApiClient(http), None, OutputRedactor(key, payloads=False)))
         unhealthy = [endpoint for endpoint in response["unhealthy_endpoints"] if endpoint["state"] != "paused"]
         return json.dumps([response["problems"], unhealthy])

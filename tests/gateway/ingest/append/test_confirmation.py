@@ -230,7 +230,7 @@ async def test_weakened_replication_setting_blocks_next_202(
     await cluster.alter_system(**{setting: value})
     try:
         assert (await harness.post()).status == 503
-        assert expected in (harness.barrier.missing or "")
+        assert expected in (harness.barrier.unavailable_reason or "")
     finally:
         await cluster.alter_system(**{setting: None})
     await until_quorum_regained(harness)
@@ -254,7 +254,7 @@ async def test_lowered_role_commit_level_blocks_next_202(harness: Harness, clust
     await cluster.fetch(cluster.primary, "alter role relay set synchronous_commit = off")
     try:
         assert (await harness.post()).status == 503
-        assert "synchronous_commit" in (harness.barrier.missing or "")
+        assert "synchronous_commit" in (harness.barrier.unavailable_reason or "")
     finally:
         await cluster.fetch(cluster.primary, "alter role relay reset synchronous_commit")
     await until_quorum_regained(harness)

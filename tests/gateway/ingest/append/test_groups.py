@@ -23,7 +23,7 @@ from relay.gateway.ingest.append.groups import (
     outcomes,
     select_events,
 )
-from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.ingest.append.submission import AlreadyStored, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.ingest.route_cache import RoutingTable
 from relay.store.catalog.schemas import SchemaCatalog
 from relay.store.journal.append import Appended, AppendResult, Versions
@@ -214,8 +214,8 @@ def test_follower_gets_first_requests_result() -> None:
     stored = outcomes[first]
     assert isinstance(stored, Stored)
     assert b'"journal_pos":"p06:41"' in stored.body
-    assert outcomes[same] == Replayed(stored.body)
-    assert type(outcomes[same]) is Replayed
+    assert outcomes[same] == AlreadyStored(stored.body)
+    assert type(outcomes[same]) is AlreadyStored
     assert outcomes[other] == KEY_REUSED
 
 
@@ -224,8 +224,8 @@ def test_used_key_replays_stored_response() -> None:
     group = take(queue_of([first, same, other]), routes())
     outcomes = outcomes_of(group, [Appended(AppendResult.REPLAYED, JournalPosition(6, 1), b"as before")])
     assert (outcomes[first], outcomes[same], outcomes[other]) == (
-        Replayed(b"as before"),
-        Replayed(b"as before"),
+        AlreadyStored(b"as before"),
+        AlreadyStored(b"as before"),
         KEY_REUSED,
     )
 

@@ -169,7 +169,7 @@ def _reason_to_exclude(bulk: BulkUpdate, endpoint: EndpointShown) -> str | None:
     """Return the end of the sentence "Left out 3 endpoints ...", or None if the change suits the endpoint."""
     if wants_only_notices(endpoint["event_types"]):
         return "subscribed only to notices"
-    if bulk.edit.fields.get("channels") and not bulk.can_pin(endpoint):
+    if bulk.edit.fields.get("channels") and not bulk.can_have_channels(endpoint):
         return "for vendors' or Relay's own events, which have no channels"
     new_hmac = bulk.edit.fields.get("hmac")
     needs_existing_hmac = new_hmac and "header" not in new_hmac

@@ -82,8 +82,8 @@ class DeliveriesHandedBack(EndpointEvent):
     delivery_ids: tuple[UUID, ...] = ()
 
 
-@telemetry_event(WARNING)
-class SendsFailedHere(EndpointEvent):
+@telemetry_event(WARNING, log_name="sends_failed_here")
+class SendsFailedLocally(EndpointEvent):
     """Errors on this machine, such as running out of file descriptors, prevented `count` sends since the last report.
 
     `endpoint` and `detail` describe the last error.
@@ -94,8 +94,8 @@ class SendsFailedHere(EndpointEvent):
     delivery_id: UUID | None = None
 
 
-@telemetry_event(ERROR)
-class DeliveryMetBug(EndpointEvent):
+@telemetry_event(ERROR, log_name="delivery_met_bug")
+class DeliveryCrashed(EndpointEvent):
     """An unexpected exception interrupted a delivery.
 
     The delivery is requeued, or dead-lettered if it has failed for too long.
@@ -105,8 +105,8 @@ class DeliveryMetBug(EndpointEvent):
     error: BaseException
 
 
-@telemetry_event(DEBUG)
-class PermitsAwaited(TelemetryEvent):
+@telemetry_event(DEBUG, log_name="permits_awaited")
+class ConcurrencySlotAwaited(TelemetryEvent):
     """The dispatcher waited `seconds` for a free concurrency slot before claiming more deliveries."""
 
     seconds: float

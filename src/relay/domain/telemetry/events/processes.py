@@ -59,8 +59,8 @@ class LoopSucceeded(TelemetryEvent):
     whole: bool = True
 
 
-@telemetry_event(WARNING)
-class LoopHeldUp(TelemetryEvent):
+@telemetry_event(WARNING, log_name="loop_held_up")
+class LoopRetrying(TelemetryEvent):
     """A background loop hit an infrastructure error, such as a database outage, and retries in `restart_seconds`.
 
     This event is emitted after every failed try. `reason` must not be used as a metric label.

@@ -30,18 +30,18 @@ from relay.domain.endpoints.config import (
     EndpointState,
     SignatureProfile,
 )
+from relay.domain.endpoints.default_channels import can_have_channels, default_warnings, recovery_warnings
 from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
-from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
 from relay.domain.endpoints.own_format import is_same_format
-from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
 from relay.domain.endpoints.retry_changes import check_retries
+from relay.domain.endpoints.routing_warnings import MAX_CHECKED, EndpointRouting
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -67,7 +67,7 @@ from relay.services.endpoints.transformations import rules as transformation_rul
 from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.preview.proposal import ProposedEndpoint
-from relay.store.endpoints.config import Rotation
+from relay.store.endpoints.config import SecretRotation
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
 from relay.wording.retries import describe_retries
@@ -181,7 +181,7 @@ async def plan_endpoints(
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
             plan.proposal.endpoints.append(ProposedEndpoint(current, config))
-            plan.subscribers[name] = Subscriber.of(config, current.state if current else EndpointState.ACTIVE)
+            plan.endpoints[name] = EndpointRouting.of(config, current.state if current else EndpointState.ACTIVE)
             warnings = endpoint_warnings(config) + operational_warnings(config, events)
             plan.warnings += (f"{name}: {warning}" for warning in warnings)
             if current is None or current.config.filter != config.filter:
@@ -230,7 +230,7 @@ def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
         plan.add("change", ("endpoints", config.name), write, diff(old, fields, names))
         config = replace(config, **validation.given_fields(change))
     plan.proposal.endpoints.append(ProposedEndpoint(endpoint, config))
-    plan.subscribers[config.name] = Subscriber.of(config, endpoint.state)
+    plan.endpoints[config.name] = EndpointRouting.of(config, endpoint.state)
 
 
 def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> Fields:
@@ -254,7 +254,7 @@ async def _plan_creation(
     """Plan a new endpoint, and return its configuration. `replacing` is the allowance above `max_endpoints`."""
     if fields.get("secret") == MASK:
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
-    new, config = _read_new(ctx, tenant, fields)
+    new, config = _validate_new(ctx, tenant, fields)
     await transformation_rules.check_given(ctx, None, new.transformation)
     access.check_operator_fields(ctx, config)
     secret = validation.read_secret(new)
@@ -266,7 +266,7 @@ async def _plan_creation(
         implied |= _default_channels(plan, tenant, replace(config, source=implied.get("source", config.source)))
     if implied:
         fields = fields | implied
-        new, config = _read_new(ctx, tenant, fields)
+        new, config = _validate_new(ctx, tenant, fields)
     links.check_link(plan, fields, None, config)
     links.check_conflicts(plan, fields, None, config)
     links.check_secret(plan, fields, config, secret)
@@ -288,17 +288,17 @@ async def _plan_creation(
 
 def _default_channels(plan: Plan, tenant: TenantConfig, config: EndpointConfig) -> Fields:
     """Return the tenant's default channels as a field, unless the endpoint gets only events without channels."""
-    channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), Subscriber.of(config)
-    if not channels or not can_pin(endpoint, plan.sources.values()):
+    channels, endpoint = (tenant.endpoint_defaults or {}).get("channels"), EndpointRouting.of(config)
+    if not channels or not can_have_channels(endpoint, plan.sources.values()):
         return {}
     plan.warnings += (f"{config.name}: {warning}" for warning in default_warnings(endpoint, plan.sources.values()))
     return {"channels": channels}
 
 
-def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
+def _validate_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
     new = parse_body(EndpointNew, fields)
     new = with_defaults(for_own_endpoint(defaults_of(ctx.deps, tenant), new.event_types), new)
-    return new, validation.read_new(ctx, new)
+    return new, validation.validate_new(ctx, new)
 
 
 def _is_linked_to_vendor(endpoint: Endpoint) -> bool:
@@ -324,14 +324,14 @@ async def _plan_change(
         fields["headers"] = _with_plain_values(requested.headers, old)
         requested = parse_body(EndpointChange, fields)
     validation.check_change(ctx.deps, requested)
-    apply_requested = await portal.read_change(ctx, endpoint, requested)
+    apply_requested = await portal.validate_change(ctx, endpoint, requested)
     new = apply_requested(old)
     new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
     conflict_fixes = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | conflict_fixes, replace(new, **conflict_fixes)
     plan.warnings += (f"{old.name}: {warning}" for warning in unsigned_warnings(old, new))
     has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
-    warnings = recovery_warnings(Subscriber.of(old, endpoint.state), new.channels, has_default=has_default)
+    warnings = recovery_warnings(EndpointRouting.of(old, endpoint.state), new.channels, has_default=has_default)
     plan.warnings += (f"{old.name}: {warning}" for warning in warnings)
     changed_in_export = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
@@ -380,7 +380,7 @@ def _change_request(fields: Fields, changed: list[str]) -> EndpointChange:
 
 async def _rotation_for_format(
     ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, supplied: Secret | None, overlap: float | None
-) -> Rotation | None:
+) -> SecretRotation | None:
     """Return the rotation that a new `signature` or `hmac` includes, if any, and warn about its effects."""
     current = await _read_destination(ctx, endpoint)
     if rotation := rotation_for_change(ctx, current, new, supplied):

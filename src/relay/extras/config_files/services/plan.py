@@ -13,7 +13,7 @@ from uuid import UUID
 
 import msgspec
 
-from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.options import VendorOptions
@@ -47,11 +47,11 @@ class Plan:
     warnings: list[str] = field(default_factory=list)
     errors: list[FieldError] = field(default_factory=list)
     proposal: Proposal = field(default_factory=Proposal)  # The input of the preview, with unchanged endpoints too.
-    # The tenant's sources and endpoints (`subscribers`) after the apply, by name.
-    sources: dict[str, Producer] = field(default_factory=dict)
+    # The tenant's sources and endpoints after the apply, by name.
+    sources: dict[str, SourceRouting] = field(default_factory=dict)
     vendors: dict[str, VendorSecret] = field(default_factory=dict)
     vendor_options: dict[str, VendorOptions | None] = field(default_factory=dict)
-    subscribers: dict[str, Subscriber] = field(default_factory=dict)
+    endpoints: dict[str, EndpointRouting] = field(default_factory=dict)
     changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
     supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
     invalid_sources: set[str] = field(default_factory=set)  # The sources whose entries have errors.

@@ -22,7 +22,7 @@ from relay.services.endpoints.service import remove_endpoint
 from relay.services.parsing import invalid_field, parse_filter
 from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import NEWEST
-from relay.store.history.listing import History
+from relay.store.history.listing import HistoryReader
 from relay.web import timestamps
 from relay.wording.customers import with_uid
 
@@ -71,7 +71,7 @@ async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) ->
 
 async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID) -> bool:
     for status in _OPEN_STATUSES:
-        page = await client.deps.store(History).deliveries(
+        page = await client.deps.store(HistoryReader).deliveries(
             endpoint.tenant, endpoint.id, status=status, before=before, limit=1
         )
         if page.items:
@@ -85,7 +85,7 @@ async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None
     Discarded dead letters are ignored. All those from before the apply are discarded, or the removal would have been
     rejected.
     """
-    read = partial(client.deps.store(History).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
+    read = partial(client.deps.store(HistoryReader).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
     oldest = NEWEST  # The highest possible ID.
     for status in (*_OPEN_STATUSES, DeliveryStatus.DEAD):
         while True:

@@ -30,7 +30,7 @@ from relay.extras.config_files.services.sources import export_sources, load_sour
 from relay.extras.config_files.services.writing import write_plan
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import find_tenant
-from relay.services.endpoints.source_links.flow import load_flow
+from relay.services.endpoints.source_links.routing_checks import load_routing
 from relay.store.auth.tenants import TenantRow
 from relay.web.problems import ErrorCode, invalid, reject
 
@@ -98,7 +98,7 @@ async def _plan_sources_and_endpoints(
 ) -> None:
     """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
     config = request.config
-    before = await load_flow(ctx, ctx.tenant)  # The current sources and endpoints, for the warnings about routing.
+    before = await load_routing(ctx, ctx.tenant)  # The current sources and endpoints, for the warnings about routing.
     sections = config.model_fields_set
     pruned = sections if request.prune else set()
     # If the file omits a section, the tenant may have too many of its entries to load. Ask only for the relevant ones.
@@ -110,7 +110,7 @@ async def _plan_sources_and_endpoints(
     entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
     await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
     plan.steps.sort(key=lambda step: step[0].section == "sources")  # The response lists sections in a file's order.
-    after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
+    after = replace(before, sources=plan.sources, endpoints=plan.endpoints)
     plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
     if request.dry_run:
         await warn_of_adoptions(ctx, plan, sources.keys(), existing)

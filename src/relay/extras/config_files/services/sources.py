@@ -16,7 +16,7 @@ from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, stored_options
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.flow import MAX_CHECKED, Producer
+from relay.domain.endpoints.routing_warnings import MAX_CHECKED, SourceRouting
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.option_fields import EXPECT_EVERY
 from relay.domain.vendors.options import (
@@ -33,7 +33,7 @@ from relay.extras.config_files.services.plan import Plan, diff, differing, with_
 from relay.extras.config_files.services.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
 from relay.services.credentials.changes import FIRST_KEY
-from relay.services.endpoints.source_links.flow import producer
+from relay.services.endpoints.source_links.routing_checks import source_routing
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.sources import sources, vendors
 from relay.services.sources.models import SourceChange, SourceChanged, SourceNew, SourceRotated
@@ -105,7 +105,7 @@ async def plan_sources(
     ctx: Context, plan: Plan, existing: dict[str, SourceRow], given: dict[str, Fields], base_url: str, *, prune: bool
 ) -> None:
     """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
-    plan.sources = {name: producer(source) for name, source in existing.items()}
+    plan.sources = {name: source_routing(source) for name, source in existing.items()}
     plan.vendors = dict(await ctx.sources.vendor_secrets(ctx.tenant))
     for name, source in existing.items():
         if source.vendor:
@@ -141,17 +141,17 @@ async def plan_sources(
 async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, base_url: str) -> None:
     new = parse_body(SourceNew, {**fields, "name": name})
     if new.provider is None:
-        config = sources.read_new(new)
-        plan.sources[name] = Producer(name)
+        config = sources.validate_new(new)
+        plan.sources[name] = SourceRouting(name)
         await _check_subject(ctx, config.certificate_subject)
         if set(config.auth) != {Proof.MTLS}:
             plan.warnings.append(f"Relay generates the secret of {name}. Get one with `relay sources rotate-secret`.")
     else:
-        options, secret = vendors.read_new(new.provider, new)
+        options, secret = vendors.validate_new(new.provider, new)
         check_key(options, secret)
         if options.provider.needs_secret and secret is None:
             plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
-        plan.sources[name] = Producer(
+        plan.sources[name] = SourceRouting(
             name,
             options.type_prefix,
             options.provider.name,
@@ -206,7 +206,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
 
 async def _check_application_change(ctx: Context, plan: Plan, source: SourceRow, requested: SourceChange) -> Fields:
     """Validate a change to a source that is not a vendor's, and return the source's new fields."""
-    config = sources.read_change(requested, source)
+    config = sources.validate_change(requested, source)
     if config.certificate_subject != source.certificate_subject:
         await _check_subject(ctx, config.certificate_subject)
     if config.needs_new_secret(source.config):
@@ -257,7 +257,7 @@ def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, 
     has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
     plan.vendor_options[name] = stored_options(vendor.provider, overrides)
     lacks_ordering_key = "ordering_key_from" not in overrides
-    plan.sources[name] = Producer(name, new_prefix, vendor.provider, has_new_types, lacks_ordering_key)
+    plan.sources[name] = SourceRouting(name, new_prefix, vendor.provider, has_new_types, lacks_ordering_key)
     plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
     if new_prefix != old_prefix:
         plan.changed_prefixes[name] = (old_prefix, new_prefix)

@@ -53,7 +53,7 @@ async def write_plan(client: Client, plan: Plan) -> None:
 async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[ConfigDiff, Write]]) -> None:
     changes = [change for change, _ in steps]
     endpoint_ids = await _affected_endpoints(ctx, plan, changes)
-    client = replace(ctx.client, is_planned=True)
+    client = replace(ctx.client, is_apply_step=True)
 
     async def write_all(credentials_version: int | None) -> None:
         async with ctx.endpoints.shared_transaction(ctx.tenant):
@@ -86,7 +86,7 @@ def _phase(plan: Plan, change: ConfigDiff) -> _Phase:
             return _Phase.SOURCE_REMOVALS
         case ["sources", _], _:
             return _Phase.SOURCES
-        case ["endpoints", name], action if action != "create" or plan.subscribers[name].source is not None:
+        case ["endpoints", name], action if action != "create" or plan.endpoints[name].source is not None:
             return _Phase.ENDPOINTS
         case _:
             return _Phase.UNLOCKED

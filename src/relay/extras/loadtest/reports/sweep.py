@@ -22,11 +22,11 @@ from relay.extras.loadtest.scenarios.steady import SteadyResult
 from relay.extras.loadtest.scenarios.sweep import (
     BASELINE,
     DrainMeasurement,
-    Knob,
     StepResult,
     SweepConfiguration,
     SweepResult,
     SweepStep,
+    SweptSetting,
     results_for_knob,
 )
 
@@ -47,7 +47,7 @@ class Recommendation:
     value.
     """
 
-    knob: Knob
+    knob: SweptSetting
     current: int
     best: int
     gain: float
@@ -83,7 +83,7 @@ def recommendations(sweep: SweepResult) -> list[Recommendation]:
     return sorted(ranked, key=lambda recommendation: -recommendation.gain)
 
 
-def _drains(sweep: SweepResult, knob: Knob) -> list[tuple[SweepStep, DrainMeasurement]]:
+def _drains(sweep: SweepResult, knob: SweptSetting) -> list[tuple[SweepStep, DrainMeasurement]]:
     return [(result.step, result.drained) for result in results_for_knob(sweep, knob) if result.drained is not None]
 
 
@@ -91,7 +91,7 @@ def _steadies(sweep: SweepResult) -> list[tuple[SweepStep, SteadyResult]]:
     return [(result.step, result.steady) for result in sweep.measured if result.steady is not None]
 
 
-def _value(knob: Knob, configuration: SweepConfiguration) -> int:
+def _value(knob: SweptSetting, configuration: SweepConfiguration) -> int:
     return int(getattr(configuration, knob.name))
 
 
@@ -152,11 +152,11 @@ def _recommendations_table(sweep: SweepResult) -> Iterator[str]:
     yield ""
 
 
-def _knob_label(knob: Knob) -> str:
+def _knob_label(knob: SweptSetting) -> str:
     return f"{knob.called}, with {knob.delay * 1000:.0f} ms receivers" if knob.delay else knob.called
 
 
-def _knob(sweep: SweepResult, knob: Knob, directory: str) -> Iterator[str]:
+def _knob(sweep: SweepResult, knob: SweptSetting, directory: str) -> Iterator[str]:
     drains = _drains(sweep, knob)
     if not drains:
         return
@@ -269,11 +269,11 @@ def _line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
     return plot.LineSeries(f"{step.rate:,.0f} events/s", tuple((quantile, ms) for quantile, ms in points if ms > 0))
 
 
-def plot_name(knob: Knob) -> str:
+def plot_name(knob: SweptSetting) -> str:
     return f"{knob.name.replace('_', '-')}.svg"
 
 
-def _plain(knob: Knob) -> str:
+def _plain(knob: SweptSetting) -> str:
     return knob.called.replace("`", "")
 
 

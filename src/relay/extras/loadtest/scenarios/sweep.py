@@ -51,7 +51,7 @@ BASELINE = SweepConfiguration()
 
 
 @dataclass(frozen=True, slots=True)
-class Knob:
+class SweptSetting:
     """A setting that the sweep varies, with the values to try and the workload to measure them with."""
 
     name: str
@@ -74,11 +74,13 @@ class Knob:
 
 
 KNOBS = (
-    Knob("dispatchers", "dispatcher processes", (1, 2, 3, 4)),
-    Knob("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 150, 300, 600, 1200)),
-    Knob("pool", "`RELAY_DATABASE_POOL`", (6, 9, 16)),
-    Knob("concurrency", "`RELAY_GLOBAL_CONCURRENCY`", (64, 128, 256, 512, 1024), endpoints=8, delay=0.05, share=0.2),
-    Knob(
+    SweptSetting("dispatchers", "dispatcher processes", (1, 2, 3, 4)),
+    SweptSetting("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 150, 300, 600, 1200)),
+    SweptSetting("pool", "`RELAY_DATABASE_POOL`", (6, 9, 16)),
+    SweptSetting(
+        "concurrency", "`RELAY_GLOBAL_CONCURRENCY`", (64, 128, 256, 512, 1024), endpoints=8, delay=0.05, share=0.2
+    ),
+    SweptSetting(
         "in_flight",
         "`max_in_flight` of the endpoint",
         (16, 32, 64, 128, 256),
@@ -101,7 +103,7 @@ LOADS = ((1, 1), (1, 2), (2, 2))
 class SweepPlan:
     """The settings to vary (`knobs`), the backlog size, and the rates and duration of the steady loads."""
 
-    knobs: tuple[Knob, ...] = KNOBS
+    knobs: tuple[SweptSetting, ...] = KNOBS
     events: int = 30_000
     payload_bytes: int = 500
     rates: tuple[float, ...] = (500.0, 2_000.0, 4_000.0)
@@ -218,7 +220,7 @@ def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
     return replace(one, knob="") == replace(other, knob="")
 
 
-def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
+def results_for_knob(sweep: SweepResult, knob: SweptSetting) -> list[StepResult]:
     """Return the results for one setting, sorted by the setting's value.
 
     The same result can appear under several settings, because identical configurations are measured only once.

@@ -150,8 +150,10 @@ class EndpointImport:
     def _take_fingerprints(self, key: str, headers: Json) -> None:
         key_digest = digest(key)
         self._fingerprints = {
-            "credentials": fields.fingerprint(key_digest, headers),
-            "fingerprint": fields.fingerprint(key_digest, headers, self._copyable(self._wanted), self._original_script),
+            "credentials": fields.endpoint_fingerprint(key_digest, headers),
+            "fingerprint": fields.endpoint_fingerprint(
+                key_digest, headers, self._copyable(self._wanted), self._original_script
+            ),
         }
 
     def _copyable(self, values: Json) -> Json:
@@ -166,7 +168,7 @@ class EndpointImport:
         if current.get("url") == PLACEHOLDER_URL:
             del current["url"]
         script = self._copied_script() if self._script else self._original_script
-        if fields.fingerprint(key_digest, headers, current, script) == self._record.get("fingerprint"):
+        if fields.endpoint_fingerprint(key_digest, headers, current, script) == self._record.get("fingerprint"):
             self._copies.unedited.add(self.item.id)
 
     def _is_paused_for_gap(self) -> bool:

@@ -107,7 +107,9 @@ def is_later(first: str | None, second: str | None) -> bool:
     return bool(first and second and datetime.fromisoformat(first) > datetime.fromisoformat(second))
 
 
-def fingerprint(key_digest: str, headers: Json, endpoint: Json | None = None, script: Json | None = None) -> str:
+def endpoint_fingerprint(
+    key_digest: str, headers: Json, endpoint: Json | None = None, script: Json | None = None
+) -> str:
     """Hash an endpoint's parts, except its state.
 
     The signing key's digest is always among them, so the stored hash cannot be used to guess a password in the others.

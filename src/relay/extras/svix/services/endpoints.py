@@ -108,7 +108,7 @@ async def validate_endpoint(ctx: Context, new: EndpointNew) -> str:
     validation.read_secret(new)
     await transformation_rules.check_given(ctx, None, new.transformation)
     ctx.egress = replace(ctx.egress, for_customer=True)  # The endpoint's application may not exist yet.
-    config = validation.read_new(ctx, new)
+    config = validation.validate_new(ctx, new)
     return join_url(config)
 
 

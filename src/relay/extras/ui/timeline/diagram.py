@@ -66,15 +66,15 @@ _OUTCOMES = {(Milestone.RECEIVED, Milestone.ACKED), (Milestone.FAILED, Milestone
 
 
 @dataclass(frozen=True, slots=True)
-class Station:
+class StageSummary:
     """One of the four stages, in plain words.
 
-    `passage` says how far the event got there: `passed`, `retrying`, `stopped`, or `ahead` if it has not passed.
+    `status` says how far the event got there: `passed`, `retrying`, `stopped`, or `ahead` if it has not passed.
     """
 
     stage: Stage
     title: str
-    passage: str
+    status: str
     summary: str
 
 
@@ -105,15 +105,15 @@ class Swimlane:
     markers: tuple[Marker, ...]
 
 
-def stations(receipt: ReceiptShown, retrying: int = 0) -> list[Station]:
+def stage_summaries(receipt: ReceiptShown, retrying: int = 0) -> list[StageSummary]:
     """Describe the four stages. `retrying` is the number of deliveries that failed and will be retried."""
     accepted, stored, sent, confirmed = stages(receipt)
     deliveries = [delivery for delivery in receipt["deliveries"] if not is_unsent(delivery)]
     return [
-        Station(accepted, "Accepted", accepted.passage.name.lower(), _after(accepted.at_ms)),
-        Station(stored, "Stored", stored.passage.name.lower(), _after(stored.at_ms)),
-        _sending_station(sent, deliveries, retrying) if deliveries else _nothing_to_send_station(sent, receipt),
-        _confirmation_station(confirmed, receipt, deliveries),
+        StageSummary(accepted, "Accepted", accepted.status.name.lower(), _after(accepted.at_ms)),
+        StageSummary(stored, "Stored", stored.status.name.lower(), _after(stored.at_ms)),
+        _sending_summary(sent, deliveries, retrying) if deliveries else _nothing_to_send_summary(sent, receipt),
+        _confirmation_summary(confirmed, receipt, deliveries),
     ]
 
 
@@ -127,42 +127,42 @@ def _was_requested(canceled: DeliveryShown) -> bool:
     return canceled["attempts"] > attempts_without_request
 
 
-def _nothing_to_send_station(stage: Stage, receipt: ReceiptShown) -> Station:
+def _nothing_to_send_summary(stage: Stage, receipt: ReceiptShown) -> StageSummary:
     """Describe the sending of an event that has no deliveries, or only canceled ones."""
     is_unrouted = receipt["state"] == "open" and receipt["reason"] is not None
-    return Station(
+    return StageSummary(
         stage,
         title="Not delivered" if any(map(_was_requested, receipt["deliveries"])) else "Not sent",
-        passage="stopped" if is_unrouted else "ahead",
+        status="stopped" if is_unrouted else "ahead",
         summary="canceled" if receipt["deliveries"] else "no endpoint",
     )
 
 
-def _sending_station(stage: Stage, deliveries: Sequence[DeliveryShown], retrying: int) -> Station:
+def _sending_summary(stage: Stage, deliveries: Sequence[DeliveryShown], retrying: int) -> StageSummary:
     total = len(deliveries)
     undelivered = [delivery for delivery in deliveries if is_at_sending_stage(delivery)]
     dead = sum(map(is_dead, undelivered))
     outstanding = sum(map(is_outstanding, undelivered))
     if dead:
-        passage, count, state = "stopped", dead + retrying, "failed"
+        status, count, state = "stopped", dead + retrying, "failed"
     elif retrying:
-        passage, count, state = "retrying", retrying, "will retry"
+        status, count, state = "retrying", retrying, "will retry"
     elif outstanding:
-        passage, count, state = "ahead", outstanding, "pending"
+        status, count, state = "ahead", outstanding, "pending"
     elif undelivered:
-        passage, count, state = "ahead", len(undelivered), "abandoned"
+        status, count, state = "ahead", len(undelivered), "abandoned"
     else:
-        return Station(stage, "Sent", "passed", f"to {count_of(total, 'endpoint')}")
+        return StageSummary(stage, "Sent", "passed", f"to {count_of(total, 'endpoint')}")
     summary = f"{count:,} of {total:,} {state}" if total > 1 else state
-    return Station(stage, "Sending", passage, summary)
+    return StageSummary(stage, "Sending", status, summary)
 
 
-def _confirmation_station(stage: Stage, receipt: ReceiptShown, deliveries: Sequence[DeliveryShown]) -> Station:
+def _confirmation_summary(stage: Stage, receipt: ReceiptShown, deliveries: Sequence[DeliveryShown]) -> StageSummary:
     if deliveries and is_complete(receipt):
         ack_times = [entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "acked"]
-        return Station(stage, "Confirmed", "passed", _after(max(ack_times, default=None)))
+        return StageSummary(stage, "Confirmed", "passed", _after(max(ack_times, default=None)))
     stages_with_dead_letters = {delivery["boundary"] for delivery in deliveries if is_dead(delivery)}
-    passage = "stopped" if "B4" in stages_with_dead_letters else "ahead"
+    status = "stopped" if "B4" in stages_with_dead_letters else "ahead"
     acked = sum(state_of(delivery) == "delivered" for delivery in deliveries)
     if acked:
         summary = f"by {acked:,} of {len(deliveries):,}"
@@ -170,7 +170,7 @@ def _confirmation_station(stage: Stage, receipt: ReceiptShown, deliveries: Seque
         summary = "not yet"
     else:
         summary = "by no endpoint"
-    return Station(stage, "Confirmed", passage, summary)
+    return StageSummary(stage, "Confirmed", status, summary)
 
 
 def scale_for(receipt: ReceiptShown, histories: Iterable[Sequence[Step]]) -> TimeScale:

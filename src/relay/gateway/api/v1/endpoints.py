@@ -23,7 +23,7 @@ from relay.services.endpoints.secrets import reveal as secret
 from relay.services.endpoints.secrets.models import SecretGiven, SecretRotated
 from relay.services.endpoints.secrets.reveal import SecretShown
 from relay.services.endpoints.service import EndpointListQuery, EndpointQuery, Versioned
-from relay.services.endpoints.source_links.flow import endpoint_removal_warnings
+from relay.services.endpoints.source_links.routing_checks import endpoint_removal_warnings
 from relay.services.endpoints.transformations import service as transformations
 from relay.services.endpoints.transformations.models import TransformationTested, TransformationToTest
 from relay.services.preview import service as preview

@@ -17,7 +17,7 @@ from relay.gateway.api.routing import (
     SourceId,
     request_client,
 )
-from relay.services.endpoints.source_links.flow import source_removal_warnings
+from relay.services.endpoints.source_links.routing_checks import source_removal_warnings
 from relay.services.parsing import parse_id
 from relay.services.sources import sources
 from relay.services.sources.models import (

@@ -12,8 +12,7 @@ A `Submission` is one queued event with its pending outcome. Each append takes t
 1. Load a snapshot of the cached routing rules and credentials. If it proves to be stale, the append is retried.
 2. Take a `Selection` of events from the queue, and build their deliveries as an `AppendGroup`.
 3. Write the group in one transaction.
-4. Wait for the replicas if necessary, and respond. The `Barrier` does that waiting, and its `missing` is set while too
-   few replicas are available.
+4. Wait for the replicas if necessary, and respond. The `QuorumBarrier` does that waiting.
 """
 
 from __future__ import annotations
@@ -55,7 +54,7 @@ from relay.gateway.ingest.validation import PayloadValidator
 from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal import payload_memory
 from relay.store.journal.append import CustomersChanged, Journal, StaleSnapshot
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import QuorumBarrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
 from relay.web.problems import INTERNAL_ERROR, Problem
 
@@ -105,7 +104,7 @@ class Appender:
         wakeups: DispatcherNotifier,
         runtime: Runtime,
         emit: Listener,
-        barrier: Barrier,
+        barrier: QuorumBarrier,
         max_waiting: int,
         tuning: AppendTuning = DEFAULT_TUNING,
     ) -> None:
@@ -211,7 +210,7 @@ class Appender:
         """Return why `count` more events totaling `size` bytes cannot be queued, or None if they can."""
         if self._draining:
             return DRAINING
-        if self._barrier.missing is not None:
+        if self._barrier.unavailable_reason is not None:
             self._emit(QuorumFailed(count))
             return QUORUM_UNAVAILABLE
         return None if self._capacity.admit(tenant, count, size) else OVERLOADED
@@ -234,7 +233,7 @@ class Appender:
         try:
             if pause := self._pause(writer):
                 await self._runtime.sleep(pause)
-            if self._barrier.missing is not None:
+            if self._barrier.unavailable_reason is not None:
                 # Events written without a quorum would only have to be canceled.
                 self._reject_waiting(writer)
                 return

@@ -3,7 +3,7 @@
 A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
 same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
 
-A `Barrier` does the waiting. Each event's `AppendResult` says what there is to confirm:
+A `QuorumBarrier` does the waiting. Each event's `AppendResult` says what there is to confirm:
 
 - `APPENDED`: a new event.
 - `REVIVED`: a canceled event that the client has sent again.
@@ -29,7 +29,7 @@ from relay.gateway.ingest.append.groups import AppendGroup, GroupMember
 from relay.gateway.ingest.append.submission import Submission, resolve_all
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
-from relay.store.replication.barrier import Barrier, cancel_and_wait
+from relay.store.replication.barrier import QuorumBarrier, cancel_and_wait
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.web.problems import ErrorCode, Problem
 
@@ -110,7 +110,7 @@ class QuorumConfirmer:
         self,
         *,
         journal: Journal,
-        barrier: Barrier,
+        barrier: QuorumBarrier,
         finish: OnConfirmed,
         runtime: Runtime,
         emit: Listener,
@@ -200,8 +200,8 @@ class QuorumConfirmer:
         """
         replayed = set()
         for event in appended:
-            if event.result is AppendResult.REPLAYED and event.earlier:
-                replayed.add(event.earlier)
+            if event.result is AppendResult.REPLAYED and event.original_receipt_id:
+                replayed.add(event.original_receipt_id)
         if not replayed:
             return set()
         try:
@@ -253,4 +253,4 @@ class QuorumConfirmer:
 
 def _receipt_id(member: GroupMember, result: Appended) -> UUID:
     """Return the event's receipt id. A repeated request has that of the earlier request."""
-    return result.earlier or member.submission.envelope.receipt_id
+    return result.original_receipt_id or member.submission.envelope.receipt_id

@@ -22,7 +22,7 @@ from relay.domain.auth.tenants import Customer
 from relay.domain.events.idempotency import has_same_content
 from relay.domain.filters.payload import TooComplex
 from relay.domain.runtime import Runtime
-from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.ingest.append.submission import AlreadyStored, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.ingest.append.tenant_limits import rate_limited
 from relay.gateway.ingest.route_cache import EventRoute, RoutingTable
 from relay.gateway.ingest.routes import responses
@@ -236,7 +236,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
             yield leader, Stored(body)
         case AppendResult.REPLAYED:  # The request is a duplicate.
             body = appended.response or b""
-            yield leader, Replayed(body)
+            yield leader, AlreadyStored(body)
         case AppendResult.CONFLICT:  # The key was already used for other content.
             body = None
             yield leader, KEY_REUSED
@@ -254,7 +254,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
         elif not same and has_same_content(follower.fingerprint or b"", leader.fingerprint or b""):
             yield follower, None  # Only their channels differ, so the result depends on the stored event's channels.
         else:
-            yield follower, Replayed(body) if same else KEY_REUSED
+            yield follower, AlreadyStored(body) if same else KEY_REUSED
 
 
 def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]) -> list[Submission]:

@@ -27,13 +27,13 @@ class Stored(Struct, frozen=True):
     body: bytes
 
 
-class Replayed(Struct, frozen=True):
+class AlreadyStored(Struct, frozen=True):
     """An earlier request with this idempotency key stored the event. `body` is its response body."""
 
     body: bytes
 
 
-SubmissionOutcome = Stored | Replayed | Problem
+SubmissionOutcome = Stored | AlreadyStored | Problem
 
 
 class Validated(Struct, frozen=True):

@@ -10,7 +10,7 @@ from msgspec import Struct
 from relay.domain import ids
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.events.envelope import Envelope
-from relay.domain.events.idempotency import fingerprint
+from relay.domain.events.idempotency import content_fingerprint
 from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import SchemaName
 from relay.gateway.ingest.append.submission import Submission, Validated
@@ -87,7 +87,7 @@ def build_submission(
         envelope,
         caller,
         key,
-        None if key is None else fingerprint(posted.type, sha256, posted.channels),
+        None if key is None else content_fingerprint(posted.type, sha256, posted.channels),
         assigned,
         requested_schema=posted.requested_schema,
         catalog_version=validated.catalog_version,

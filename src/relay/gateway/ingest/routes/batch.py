@@ -19,7 +19,7 @@ from starlette.types import Scope
 from relay.domain import ids
 from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.telemetry.events import IdempotentReplay
-from relay.gateway.ingest.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
+from relay.gateway.ingest.append.submission import AlreadyStored, Stored, Submission, SubmissionOutcome, Validated
 from relay.gateway.ingest.parsing.batch import BatchCloudEvent, BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.gateway.ingest.parsing.cloudevents import STRUCTURED_CONTENT_TYPE, is_cloudevents_batch
 from relay.gateway.ingest.parsing.digest import check_digest
@@ -210,7 +210,7 @@ class BatchHandler(IngestHandler):
         match outcome:
             case Stored(body):
                 return body
-            case Replayed(body):
+            case AlreadyStored(body):
                 self._emit(IdempotentReplay())
                 return body
             case Problem():

@@ -12,7 +12,7 @@ from msgspec import structs
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import uid_first
-from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
+from relay.domain.auth.signed_requests import derived_idempotency_key, unsigned_parts_fingerprint
 from relay.domain.auth.tenants import Customer
 from relay.gateway.ingest.parsing.digest import check_digest
 from relay.gateway.ingest.parsing.headers import Headers
@@ -29,7 +29,7 @@ from relay.web.auth.caller import (
     tenant_gone,
 )
 from relay.web.auth.certificates import Peer
-from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.outages import outage_problem
 from relay.web.problems import Problem, ProblemError
@@ -42,7 +42,7 @@ class IngestAuth:
 
     def __init__(self, *, authenticator: Authenticator, requests: SignedRequests) -> None:
         self._authenticator = authenticator
-        self._replay_guard = ReplayGuard(requests)
+        self._reuse_guard = SignatureReuseGuard(requests)
 
     @property
     def credential_cache(self) -> CredentialCache:
@@ -142,7 +142,7 @@ class IngestAuth:
         if authenticated.digest is None:
             return
         try:
-            await self._replay_guard.check(authenticated, fingerprint(path, key, event_type), keys)
+            await self._reuse_guard.check(authenticated, unsigned_parts_fingerprint(path, key, event_type), keys)
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 

@@ -12,7 +12,7 @@ from relay.domain import ids
 from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.schemas.name import pinned_schema
 from relay.domain.telemetry.events import IdempotentReplay
-from relay.gateway.ingest.append.submission import Replayed, Stored, SubmissionOutcome
+from relay.gateway.ingest.append.submission import AlreadyStored, Stored, SubmissionOutcome
 from relay.gateway.ingest.parsing.cloudevents import (
     is_cloudevents_batch,
     read_cloudevent,
@@ -161,7 +161,7 @@ class EventHandler(IngestHandler):
         match outcome:
             case Stored():
                 return HttpResponse(202, JSON, outcome.body)
-            case Replayed():
+            case AlreadyStored():
                 self._emit(IdempotentReplay())
                 return HttpResponse(202, JSON, outcome.body, ((b"relay-idempotent-replay", b"true"),))
             case Problem():

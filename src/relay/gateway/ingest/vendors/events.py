@@ -25,7 +25,7 @@ from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.domain.vendors.capture import original_of_test
 from relay.domain.vendors.compression import ExpandsTooFar
-from relay.domain.vendors.original import Original, original_as_headers
+from relay.domain.vendors.original import OriginalRequest, original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.rejections import RETRIED_HEADER
@@ -33,7 +33,7 @@ from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.tokens import NONCE_BYTES, encrypt_tokens
 from relay.gateway.ingest.append.groups import KEY_REUSED
 from relay.gateway.ingest.append.problems import STALE
-from relay.gateway.ingest.append.submission import NOT_VALIDATED, Replayed, Submission
+from relay.gateway.ingest.append.submission import NOT_VALIDATED, AlreadyStored, Submission
 from relay.gateway.ingest.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.ingest.parsing.headers import (
     CONTENT_TYPE,
@@ -126,7 +126,7 @@ class VendorEvents:
             if isinstance(outcome, Problem):
                 raise ProblemError(outcome)
             receipt_id = receipt_of(outcome.body)
-            if not isinstance(outcome, Replayed):
+            if not isinstance(outcome, AlreadyStored):
                 if trace is not None:
                     trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, 1)
                     trace.record_event(posted.type, submission.envelope.event_id, receipt_id, posted.forwarded)
@@ -189,7 +189,7 @@ class VendorEvents:
             )
         return None if is_lost else LastDuplicate(self._deps.runtime.now(), envelope.type, first, first_type)
 
-    def _with_tokens(self, source: VendorSource, event: VendorEvent) -> Original | None:
+    def _with_tokens(self, source: VendorSource, event: VendorEvent) -> OriginalRequest | None:
         """Return the details of the vendor's original request to store, with its credentials (tokens) encrypted."""
         if not (event.tokens and event.original):
             return event.original

@@ -20,7 +20,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply
 from relay.domain.vendors.rejections import KeptRequest, Retried
-from relay.domain.vendors.repeats import Copy, event_headers, fingerprint, shown_cause
+from relay.domain.vendors.repeats import RequestCopy, event_headers, repeat_fingerprint, shown_cause
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.ingest.append.problems import STALE
 from relay.gateway.ingest.parsing.headers import read_headers
@@ -54,19 +54,19 @@ class RejectionRetrier:
         await self._cache.latest()  # Another gateway may have stored the fix.
         return partial(self._retry, source_id, base_url)
 
-    async def _retry(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Results:
+    async def _retry(self, source_id: UUID, base_url: str, copies: Sequence[RequestCopy]) -> Results:
         """Group the copies by event, and retry each event.
 
         There is usually one. There are several if the source's options have changed so that headers now tell them
         apart.
         """
         _, options = _find_source(await self._cache.cached(), source_id)
-        events: dict[object, list[Copy]] = {}
+        events: dict[object, list[RequestCopy]] = {}
         for copy in copies:
             events.setdefault(event_headers(options, copy.request), []).append(copy)
         return [await self._retry_event(source_id, base_url, event_copies) for event_copies in events.values()]
 
-    async def _retry_event(self, source_id: UUID, base_url: str, copies: Sequence[Copy]) -> Retried | str:
+    async def _retry_event(self, source_id: UUID, base_url: str, copies: Sequence[RequestCopy]) -> Retried | str:
         """Try the copies until one passes. If none does, return the most informative cause."""
         causes = []
         for copy in copies:
@@ -96,7 +96,7 @@ class RejectionRetrier:
                 return Retried.HANDSHAKE
             # This key deduplicates an event without an ID whose copies are in several rejections. It includes the
             # secret's ID, so the same content is a new event after a later change of the secret.
-            key = fingerprint(options, kept, str(source.revision.secret_id))
+            key = repeat_fingerprint(options, kept, str(source.revision.secret_id))
             arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key, at)
             if activity := await self._events.append(arrival, source, outcome):
                 return Retried.DUPLICATE if isinstance(activity, LastDuplicate) else Retried.ACCEPTED

@@ -19,7 +19,7 @@ _VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] =
 
 async def verify_credentials(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
     """Verify the credentials that are new or changed, or that pass between a customer and its organization."""
-    if ctx.client.is_planned:  # `relay apply` verified them while it planned.
+    if ctx.client.is_apply_step:  # `relay apply` verified them while it planned.
         return
     has_same_owner = old is not None and has_customer_credentials(old) == has_customer_credentials(new)
     verified = old.credentials if old and has_same_owner else {}

@@ -7,7 +7,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.endpoints.flow import Subscriber, link_warnings
+from relay.domain.endpoints.routing_warnings import EndpointRouting, link_warnings
 from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
 from relay.domain.filters.quoted_numbers import quoted_number_warnings
@@ -55,6 +55,6 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     warnings = filter_warnings(given.filter, config.event_types) + quoted_number_warnings(given.filter)
     if config.source is not None:
         link = (ctx.tenant, config.source)
-        sources = await ctx.deps.endpoints.flows.find_sources({link})
-        warnings += link_warnings(replace(Subscriber.of(config), filter=given.filter), sources.get(link))
+        sources = await ctx.deps.endpoints.routing.find_sources({link})
+        warnings += link_warnings(replace(EndpointRouting.of(config), filter=given.filter), sources.get(link))
     return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES], warnings=warnings)

@@ -28,7 +28,7 @@ from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found
-from relay.store.endpoints.config import Rotation
+from relay.store.endpoints.config import SecretRotation
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 
@@ -89,7 +89,7 @@ async def _rotate(
         # A concurrent change could select a profile or format that the secret does not fit.
         revisions = frozenset({endpoint.revision})
     secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
-    rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
+    rotation = SecretRotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
     # A new secret can also change `source` and `sign_as_vendor`, depending on whether it is a vendor's secret.
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
     if profile is not endpoint.config.signature or linked != endpoint.config:

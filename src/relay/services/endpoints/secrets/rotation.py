@@ -14,7 +14,7 @@ from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.format_secrets import check_imported_secret, has_one_signature, new_secret_for
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
-from relay.store.endpoints.config import Rotation
+from relay.store.endpoints.config import SecretRotation
 
 
 def generate_secret(ctx: Context, *, ed25519: bool, hmac: dict[str, str] | None = None) -> Secret:
@@ -50,7 +50,7 @@ def planned_overlap(
 
 def rotation_for_change(
     ctx: Context, current: Destination, new: EndpointConfig, supplied: Secret | None = None
-) -> Rotation | None:
+) -> SecretRotation | None:
     """Return the rotation that a new `signature` or `hmac` needs, or raise `ProblemError` if the secrets do not fit."""
     if current.hmac or new.hmac:
         error = _misfit(current, new, current.secret)
@@ -58,7 +58,7 @@ def rotation_for_change(
             error = _misfit(current, new, current.previous_secret)
         if error:
             if supplied is not None:
-                return Rotation(ctx.new_id(), supplied, 0.0)
+                return SecretRotation(ctx.new_id(), supplied, 0.0)
             if _misfit(current, new, current.secret):
                 remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
                 raise invalid_field("hmac", f"The current secret does not fit: {error}. {remedy}")
@@ -83,7 +83,7 @@ def _misfit(current: Destination, new: EndpointConfig, secret: Secret) -> str | 
 
 def _rotation_for_profile(
     ctx: Context, current: Destination, profile: SignatureProfile, supplied: Secret | None = None
-) -> Rotation | None:
+) -> SecretRotation | None:
     """Return the rotation that a change to `profile` needs, or None if the endpoint can keep its secrets.
 
     Raise `ProblemError` if they do not fit. An HMAC secret is never generated here, because a change cannot return one.
@@ -95,7 +95,7 @@ def _rotation_for_profile(
         supplied = generate_secret(ctx, ed25519=True)
     if supplied is not None and signing.is_private_key(profile, supplied.expose()) != was_ed25519:
         keeps_headers = {current.signature, profile} <= signing.STANDARD_PROFILES
-        return Rotation(ctx.new_id(), supplied, ctx.deps.secret_overlap_seconds if keeps_headers else 0.0)
+        return SecretRotation(ctx.new_id(), supplied, ctx.deps.secret_overlap_seconds if keeps_headers else 0.0)
     if was_ed25519 and profile not in signing.ED25519_PROFILES:
         detail = f"The signature profile {profile} needs an HMAC secret. Rotate to a whsec_ secret of your own first."
         raise invalid_field("signature", detail)

@@ -1,6 +1,7 @@
 """Find the endpoints that each source feeds, and the event types that it has sent.
 
-A `Producer` is a source, and a `Subscriber` is an endpoint, each reduced to the settings that decide routing.
+A `SourceRouting` is a source, and an `EndpointRouting` is an endpoint, each reduced to the settings that decide
+routing.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
@@ -21,7 +22,7 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, get_endpoints, list_endpoints
 from relay.services.parsing import parse_body
 from relay.services.sources.models import SourceShown
-from relay.store.history.listing import NEWEST, History
+from relay.store.history.listing import NEWEST, HistoryReader
 from relay.transports.registry import DRIVERS
 from relay.web.paging import MAX_LIMIT
 
@@ -56,8 +57,8 @@ async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: 
     """Return up to `limit` endpoints of each source. Failing ones come first, and then the source's own."""
     if not sources:
         return []
-    subscribers, is_partial = await ctx.deps.endpoints.flows.by_urgency(ctx.tenant, MAX_EXAMINED)
-    matches = await asyncio.to_thread(_match, [producer_of(source) for source in sources], subscribers)
+    subscribers, is_partial = await ctx.deps.endpoints.routing.by_urgency(ctx.tenant, MAX_EXAMINED)
+    matches = await asyncio.to_thread(_match, [routing_of_source(source) for source in sources], subscribers)
     wanted = {endpoint_id for match in matches for endpoint_id in match.endpoints[:limit]}
     loaded = await get_endpoints(ctx.client, list(wanted))
     by_id = {ids.parse(ids.ENDPOINT, endpoint.id): endpoint for endpoint in loaded}
@@ -82,7 +83,7 @@ class _Match(NamedTuple):
     unreachable: list[UUID]
 
 
-def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) -> list[_Match]:
+def _match(sources: Sequence[SourceRouting], subscribers: Mapping[UUID, EndpointRouting]) -> list[_Match]:
     """Return each source's endpoints in the order of `subscribers`. Equal subscriptions are checked once."""
     by_subscription: dict[str, list[UUID]] = {}
     for endpoint_id, subscriber in subscribers.items():
@@ -133,8 +134,10 @@ async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
 async def list_sent_types(ctx: Context, source: SourceShown) -> list[str]:
     """Return the types in a sample of the source's events. Tests and types with a former prefix are left out."""
     last = ids.parse(ids.RECEIPT, source.last_event.receipt_id) if source.last_event else NEWEST
-    return await ctx.deps.store(History).sent_types(ctx.tenant, source.name, producer_of(source).start, last)
+    return await ctx.deps.store(HistoryReader).sent_types(
+        ctx.tenant, source.name, routing_of_source(source).start, last
+    )
 
 
-def producer_of(source: SourceShown) -> Producer:
-    return Producer(source.name, source.type_prefix or source.provider, source.provider)
+def routing_of_source(source: SourceShown) -> SourceRouting:
+    return SourceRouting(source.name, source.type_prefix or source.provider, source.provider)

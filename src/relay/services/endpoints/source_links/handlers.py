@@ -67,7 +67,7 @@ async def complete_older_config(ctx: Context, config: EndpointConfig) -> Endpoin
 
 async def complete_older_change(ctx: Context, old: EndpointConfig, change: ConfigChange) -> ConfigChange:
     """Extend a change that gives an endpoint an inferred source, so that it also fills in a handler's rules."""
-    if old.source or ctx.client.is_planned or not await _is_handler(ctx, old.transport, change(old).source):
+    if old.source or ctx.client.is_apply_step or not await _is_handler(ctx, old.transport, change(old).source):
         return change
     defaults = await load_defaults(ctx)
     return lambda latest: _with_older_rules(change(latest), defaults)

@@ -43,7 +43,7 @@ from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.secrets.rotation import generate_secret
 from relay.services.parsing import invalid_field
 from relay.store.db.errors import EndpointChanged
-from relay.store.endpoints.config import ConfigChange, Rotation
+from relay.store.endpoints.config import ConfigChange, SecretRotation
 from relay.store.endpoints.secret_copies import SigningSecret
 from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -101,7 +101,7 @@ async def require_readable_secret(ctx: Context, endpoint: Endpoint) -> None:
             )
 
 
-async def read_new(
+async def validate_new(
     ctx: Context, body: EndpointNew, config: EndpointConfig, supplied: Secret | None
 ) -> tuple[EndpointConfig, Secret | None]:
     """Return a new endpoint with its link, and the source's secret if the endpoint follows it."""
@@ -120,9 +120,9 @@ async def read_new(
     return config, vendor.secret
 
 
-async def read_change(
+async def validate_change(
     ctx: Context, endpoint: Endpoint, body: EndpointChange, change: ConfigChange
-) -> tuple[ConfigChange, Rotation | None]:
+) -> tuple[ConfigChange, SecretRotation | None]:
     """Return `change` with its effect on the link, and the rotation that gives or takes away the source's secret."""
     if body.model_fields_set.isdisjoint((*PROTECTED_FIELDS, "filter", "metadata")):
         return change, None
@@ -146,12 +146,12 @@ async def read_change(
             if getattr(changed, name) != getattr(latest, name) and not secrets.are_controlled(ctx, latest):
                 raise _denied(f"change its {name}")
         # Remove the 0.4.0 settings that imply the old source. `relay apply` plans that itself.
-        if old.source and new.source not in (None, old.source) and not ctx.client.is_planned:
+        if old.source and new.source not in (None, old.source) and not ctx.client.is_apply_step:
             return without_implied_link(changed, old.source)
         return changed
 
     secret = _secret_after(ctx, old, new, secrets)
-    return apply, None if secret is None else Rotation(ctx.new_id(), secret, 0.0)
+    return apply, None if secret is None else SecretRotation(ctx.new_id(), secret, 0.0)
 
 
 async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> EndpointConfig:

@@ -65,7 +65,7 @@ async def check_given(ctx: Context, current: EndpointConfig | None, given: Trans
     by_customer = ctx.customer_access is not None
     if stored and stored.script.by_customer and not by_customer and given.variables is not None and given.code is None:
         raise _invalid("The customer wrote this script, and it can read the variables. Send `code` too.", "code")
-    if given.code is None or (stored and stored.script.code == given.code) or ctx.client.is_planned:
+    if given.code is None or (stored and stored.script.code == given.code) or ctx.client.is_apply_step:
         return
     if by_customer:
         await ctx.use_quota(PortalQuota.SCRIPT_TESTS)

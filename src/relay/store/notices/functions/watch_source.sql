@@ -27,7 +27,7 @@ end $$;
 -- A deleted pull endpoint is left out, because `relay listen` creates those for a moment.
 create or replace function source_routing(s sources) returns jsonb language plpgsql stable as $$
 declare
-    max_checked constant integer := 500;  -- relay.domain.endpoints.flow.MAX_CHECKED
+    max_checked constant integer := 500;  -- relay.domain.endpoints.routing_warnings.MAX_CHECKED
 begin
     if (s.seen_types @? '$.*.missed_since') is not true then
         return null;

@@ -39,7 +39,7 @@ from relay.services.endpoints.service import (
     remove_endpoint,
     resume_endpoint,
 )
-from relay.services.endpoints.source_links.flow import endpoint_removal_warnings
+from relay.services.endpoints.source_links.routing_checks import endpoint_removal_warnings
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.preview.service import preview_removal
@@ -98,7 +98,7 @@ async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactV
     back = current_endpoint_url(visit)
     if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):
         return saved_page(visit, "Endpoint updated", back, harm, changed.warnings)
-    return visit.redirect_with_notice(back, "endpoint_changed")
+    return visit.redirect_with_flash(back, "endpoint_changed")
 
 
 async def show_pause(visit: PageVisit) -> Response:
@@ -115,7 +115,7 @@ async def show_pause(visit: PageVisit) -> Response:
 
 async def pause(visit: PageVisit) -> Response:
     state = (await pause_endpoint(visit.client, visit.path_id(ids.ENDPOINT))).value.state
-    return visit.redirect_with_notice(
+    return visit.redirect_with_flash(
         current_endpoint_url(visit), "endpoint_paused" if state == "paused" else "endpoint_still_disabled"
     )
 
@@ -130,7 +130,7 @@ async def show_disable(visit: PageVisit) -> Response:
 
 async def disable(visit: PageVisit) -> Response:
     await disable_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_disabled")
+    return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_disabled")
 
 
 async def show_resume(visit: PageVisit) -> Response:
@@ -141,15 +141,15 @@ async def show_resume(visit: PageVisit) -> Response:
 
 async def resume(visit: PageVisit) -> Response:
     await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_resumed")
+    return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_resumed")
 
 
 async def try_now(visit: PageVisit) -> Response:
     """Probe an endpoint before its circuit breaker's cooldown ends, unless someone has stopped it meanwhile."""
     if (await current_endpoint(visit, Scope.SUPPORT)).value.state != "active":
-        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_not_tried")
+        return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_not_tried")
     await probe_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_tried")
+    return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_tried")
 
 
 async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -202,7 +202,7 @@ async def rotate(visit: PageVisit) -> Response:
         return await show_rotate(visit, form_errors(rejection, ("secret",)))
     endpoint = (await current_endpoint(visit)).value
     if has_token(endpoint):
-        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
+        return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_token_changed")
     until = overlap_end(endpoint, visit.client.deps.runtime.now())
     title = f"New {'key' if rotated.public_key else 'secret'}"
     return show_secret(visit, endpoint, title, rotated.secret, until=until)
@@ -306,7 +306,7 @@ def backlog_warning(backlog: int) -> str:
 async def remove(visit: PageVisit) -> Response:
     clean_up = await remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
     await clean_up()
-    return visit.redirect_with_notice(PATH, "endpoint_removed")
+    return visit.redirect_with_flash(PATH, "endpoint_removed")
 
 
 def _confirm(

@@ -6,7 +6,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain import ids
-from relay.extras.console.impact import load_impact, unseen_harm
+from relay.extras.console.impact import impact_to_confirm, load_impact
 from relay.extras.console.lists import form_errors
 from relay.extras.console.pages.endpoints.actions import confirm_change, current_endpoint, current_endpoint_url
 from relay.extras.console.pages.endpoints.advanced_fields import filter_text, read_filter
@@ -34,7 +34,7 @@ async def submit(visit: PageVisit) -> Response:
         try:
             if visit.form.has("save"):
                 # If the user saved before the preview appeared, the next page shows any harm to recent events.
-                harm = await unseen_harm(visit, preview_subscription)
+                harm = await impact_to_confirm(visit, preview_subscription)
                 changed = await change_endpoint(
                     visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})
                 )

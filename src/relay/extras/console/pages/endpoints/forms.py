@@ -19,7 +19,7 @@ from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.extras.console.catalog import all_sources, event_type_choices, find_source
-from relay.extras.console.impact import ImpactView, saved_page, unseen_harm
+from relay.extras.console.impact import ImpactView, impact_to_confirm, saved_page
 from relay.extras.console.pages.endpoints import settings
 from relay.extras.console.pages.endpoints.actions import (
     confirm_change,
@@ -51,7 +51,7 @@ from relay.services.endpoints.models import EndpointChange, EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import change_endpoint, get_endpoint
-from relay.services.endpoints.source_links.fan_out import list_sent_types, producer_of
+from relay.services.endpoints.source_links.fan_out import list_sent_types, routing_of_source
 from relay.services.endpoints.source_links.rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
 from relay.services.signals.service import find_limited_backlog
@@ -99,7 +99,7 @@ async def create(visit: PageVisit) -> Response:
         stored = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, created.id))
         if set(created.warnings) - set(stored.value.warnings):  # The endpoint's page would not show these.
             return saved_page(visit, "Endpoint created", endpoint_url(created.id), None, created.warnings)
-        return visit.redirect_with_notice(endpoint_url(created.id), "endpoint_made")
+        return visit.redirect_with_flash(endpoint_url(created.id), "endpoint_made")
     return show_secret(visit, created, "Endpoint created", created.secret)
 
 
@@ -138,7 +138,7 @@ async def change(visit: PageVisit) -> Response:
         try:
             changes = parse_body(EndpointChange, body)
             # If the user saved before the preview appeared, the next page shows any harm to recent events.
-            harm = await unseen_harm(visit, preview_subscription)
+            harm = await impact_to_confirm(visit, preview_subscription)
             changed = await change_endpoint(
                 visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision})
             )
@@ -176,7 +176,7 @@ async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry
 
 async def _type_picker(visit: PageVisit, source: SourceShown | None) -> dict[str, object]:
     """Offer the types that the source has sent, and those in the catalog that it can send."""
-    start = producer_of(source).start if source else ""
+    start = routing_of_source(source).start if source else ""
     sent = await list_sent_types(visit.client, source) if source else []
     catalog = {name: text for name, text in await event_type_choices(visit) if name.startswith(start)}
     if catalog and source is None:  # Without a catalog, the form has no picker, and its hint names the type.

@@ -6,7 +6,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain import ids
-from relay.extras.console.impact import saved_page, unseen_harm
+from relay.extras.console.impact import impact_to_confirm, saved_page
 from relay.extras.console.pages.endpoints.actions import current_endpoint_url
 from relay.extras.console.pages.endpoints.impact import preview_script
 from relay.extras.console.pages.endpoints.view import PATH
@@ -23,13 +23,13 @@ async def show(visit: PageVisit) -> Response:
 async def submit(visit: PageVisit) -> Response:
     form = visit.form.filled(*FIELDS, *BUTTONS)
     # If the user saved before the preview appeared, the next page shows any harm to recent events.
-    harm = await unseen_harm(visit, preview_script) if "save" in form else None
+    harm = await impact_to_confirm(visit, preview_script) if "save" in form else None
     result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), form, TEMPLATES)
     if isinstance(result, Editor):
         return _page(visit, result)
     if harm:
         return saved_page(visit, "Transformation saved", current_endpoint_url(visit), harm)
-    return visit.redirect_with_notice(current_endpoint_url(visit), result)
+    return visit.redirect_with_flash(current_endpoint_url(visit), result)
 
 
 def _page(visit: PageVisit, editor: Editor) -> Response:

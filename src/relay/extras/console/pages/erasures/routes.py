@@ -32,7 +32,7 @@ async def confirm_payload(visit: PageVisit) -> Response:
 async def erase_payload(visit: PageVisit) -> Response:
     receipt_id = visit.path_id(ids.RECEIPT)
     await erasure.erase_payload(visit.client, receipt_id)
-    return visit.redirect_with_notice(receipt_url(ids.write(ids.RECEIPT, receipt_id)), "payload_erased")
+    return visit.redirect_with_flash(receipt_url(ids.write(ids.RECEIPT, receipt_id)), "payload_erased")
 
 
 async def show_form(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:

@@ -64,7 +64,7 @@ class LivePoller:
         shown_ids = {row.receipt_id for row in self._shown.rows} if self._shown else set()
         has_new_events = any(event.receipt_id not in shown_ids for event in page.data)
         if replication.standbys_needed and has_new_events:
-            is_quorum_lost = replication.missing is not None
+            is_quorum_lost = replication.unavailable_reason is not None
             if is_quorum_lost or not await replication.confirmed(timeline):
                 return None
         # `event_rows` omits events that were voided before the confirmation. No event can be voided after it.

@@ -28,7 +28,7 @@ from relay.extras.console.pages.events.listing import (
 from relay.extras.console.pages.events.live import POLL_SECONDS, LivePoller
 from relay.extras.console.pages.events.rows import event_rows
 from relay.extras.console.pages.receipts.panel import load_panel
-from relay.extras.console.pages.receipts.view import Story
+from relay.extras.console.pages.receipts.view import EventView
 from relay.extras.console.requests import PageVisit, if_found, page_endpoint
 from relay.services.parsing import parse_id
 from relay.services.receipts.models import ReceiptPage
@@ -91,7 +91,7 @@ async def _shortcut(visit: PageVisit, search: ListRequest, results: ReceiptPage)
     return by_type.url() if page.data or pattern_may_match else None
 
 
-async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Story:
+async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> EventView:
     back = tenant_url(listing.url(listing.cursors, event=selected), visit.selected_tenant)
     return await load_panel(visit, parse_id(ids.RECEIPT, selected), back)
 

@@ -162,7 +162,7 @@ async def redrive(visit: PageVisit) -> Response:
     receipt_id = visit.path_id(ids.RECEIPT)
     target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
     result = (await redrive_receipt(visit.client, receipt_id, target, _idempotency_key(visit, target))).result
-    return visit.redirect_with_notice(
+    return visit.redirect_with_flash(
         _return_url(visit, result.receipt_id), "redriven" if result.redriven else "nothing_redriven"
     )
 
@@ -203,9 +203,7 @@ async def resend(visit: PageVisit) -> Response:
     for effect in affected:
         delivery_id = effect.delivery.id
         await redrive_delivery(visit.client, UUID(delivery_id), _idempotency_key(visit, target, delivery_id))
-    return visit.redirect_with_notice(
-        _return_url(visit, receipt.receipt_id), "resent" if affected else "nothing_resent"
-    )
+    return visit.redirect_with_flash(_return_url(visit, receipt.receipt_id), "resent" if affected else "nothing_resent")
 
 
 def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
@@ -247,7 +245,7 @@ async def discard(visit: PageVisit) -> Response:
     matching = _dead_letter_filter(receipt_id, visit.form.text("consumer"))
     selection = parse_filter(DeadLettersWanted, {**matching, "until": visit.form.text("until"), "limit": MAX_LIMIT})
     result = (await discard_dead_letters(visit.client, selection, _idempotency_key(visit, selection))).result
-    return visit.redirect_with_notice(
+    return visit.redirect_with_flash(
         _return_url(visit, receipt_id), "discarded" if result.count else "nothing_discarded"
     )
 
@@ -280,7 +278,7 @@ async def ack(visit: PageVisit) -> Response:
     result = await acknowledge(
         visit.client, receipt_id, parse_body(AckGiven, {"delivery_id": visit.form.text("delivery_id")})
     )
-    return visit.redirect_with_notice(_return_url(visit, result.receipt_id), "acked")
+    return visit.redirect_with_flash(_return_url(visit, result.receipt_id), "acked")
 
 
 def _pending_delivery_plan(
@@ -312,7 +310,7 @@ async def confirm_cancel(visit: PageVisit) -> Response:
 async def cancel(visit: PageVisit) -> Response:
     # A repeated request can return a result that 0.5.0 stored, which lacks fields of today's model.
     result = json.loads((await cancel_delivery(visit.client, *_chosen_delivery(visit))).body)
-    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), "delivery_canceled")
+    return visit.redirect_with_flash(_return_url(visit, result["receipt_id"]), "delivery_canceled")
 
 
 def _send_now_effect(delivery: DeliveryShown) -> str:
@@ -332,7 +330,7 @@ async def send_now(visit: PageVisit) -> Response:
     result = json.loads((await send_delivery_now(visit.client, *_chosen_delivery(visit))).body)
     is_due = result["waiting_for"] in (None, "retry")
     notice = "delivery_due" if is_due else "delivery_still_waits"
-    return visit.redirect_with_notice(_return_url(visit, result["receipt_id"]), notice)
+    return visit.redirect_with_flash(_return_url(visit, result["receipt_id"]), notice)
 
 
 def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from uuid import UUID
 
 from relay.extras.console.pages.receipts.loader import Selection, load_snapshot
-from relay.extras.console.pages.receipts.view import Story, story
+from relay.extras.console.pages.receipts.view import EventView, event_view
 from relay.extras.console.requests import PageVisit, if_found
 from relay.services.owners import client_in_owner
 from relay.services.parsing import not_found
@@ -17,7 +17,7 @@ from relay.services.parsing import not_found
 IN_PANEL = Selection(has_swimlanes=False)
 
 
-async def load_panel(visit: PageVisit, receipt_id: UUID, back: str) -> Story:
+async def load_panel(visit: PageVisit, receipt_id: UUID, back: str) -> EventView:
     """Load an event of the tenant or of one of its customers. Raise `ProblemError` (`not_found`) if there is none.
 
     After an action, the user returns to `back`: the list's URL, with its `tenant` parameter if it has one.
@@ -31,4 +31,4 @@ async def load_panel(visit: PageVisit, receipt_id: UUID, back: str) -> Story:
             raise not_found("receipt")
         visit = await visit.in_tenant(owner.caller.tenant)
         snapshot = await load_snapshot(owner, receipt_id, IN_PANEL)
-    return story(visit, snapshot, IN_PANEL, back)
+    return event_view(visit, snapshot, IN_PANEL, back)

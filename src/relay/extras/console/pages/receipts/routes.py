@@ -2,7 +2,7 @@
 
 Content from senders and receivers is never served as markup or as a file that a browser would open.
 
-A "story" is the view of an event that the page and the panel share. `back` is the URL of the list beside the panel.
+The page and the panel share one `EventView`. `back` is the URL of the list beside the panel.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from relay.domain import ids
 from relay.extras.console.feeds import END, ServerSentEvent
 from relay.extras.console.pages.receipts.loader import FIELDS, ReceiptPoller, Selection, TimedSnapshot, load_snapshot
 from relay.extras.console.pages.receipts.panel import IN_PANEL
-from relay.extras.console.pages.receipts.view import BACK, story
+from relay.extras.console.pages.receipts.view import BACK, event_view
 from relay.extras.console.rendering import render
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.services.receipts.service import get_payload, get_receipt
@@ -30,12 +30,14 @@ POLL_SECONDS = 2.0
 async def show_receipt(visit: PageVisit) -> Response:
     selection = Selection.read(visit.request.query_params)
     snapshot = await load_snapshot(visit.client, visit.path_id(ids.RECEIPT), selection)
-    return visit.page("receipts/detail.html", title=snapshot.receipt.type, story=story(visit, snapshot, selection))
+    return visit.page(
+        "receipts/detail.html", title=snapshot.receipt.type, event_view=event_view(visit, snapshot, selection)
+    )
 
 
 async def show_panel(visit: PageVisit) -> Response:
     snapshot = await load_snapshot(visit.client, visit.path_id(ids.RECEIPT), IN_PANEL)
-    panel = story(visit, snapshot, IN_PANEL, _list_url(visit))
+    panel = event_view(visit, snapshot, IN_PANEL, _list_url(visit))
     return visit.page("receipts/panel.html", title=panel.receipt.type, panel=panel)
 
 
@@ -62,8 +64,8 @@ async def _watch(visit: PageVisit, selection: Selection, back: str | None) -> Re
         snapshot = watched.snapshot
         if watched.read_by < joined_at and snapshot.receipt != current:
             return  # Browsers share a poller, and this result predates the page. The next poll sends a new one.
-        view = {"story": story(visit, snapshot, selection, back, is_update=True)}
-        yield ServerSentEvent("story", render("receipts/story.html", view))
+        view = {"event_view": event_view(visit, snapshot, selection, back, is_update=True)}
+        yield ServerSentEvent("story", render("receipts/event_view.html", view))
         if snapshot.receipt.state == "closed":
             yield END
 

@@ -26,7 +26,7 @@ from relay.extras.console.requests import PageVisit
 from relay.extras.console.sessions import new_token
 from relay.extras.ui import payloads, wording
 from relay.extras.ui.rendering import as_json
-from relay.extras.ui.timeline.diagram import Station, Swimlane, scale_for, stations, swimlane
+from relay.extras.ui.timeline.diagram import StageSummary, Swimlane, scale_for, stage_summaries, swimlane
 from relay.extras.ui.timeline.time_scale import TimeScale
 from relay.extras.ui.wording import Status
 from relay.services.receipts.excluded import ExcludedEndpointShown
@@ -80,12 +80,12 @@ class StepRow(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Story:
+class EventView:
     """Everything that is shown about an event.
 
     `back` is set in the side panel, to the URL of the list beside it. `customer` is the name of the event's customer,
     unless the user is that customer. `once` is the forms' one-time token. `verdict` is the summary at the top, with its
-    main `button` and `more` actions. `stations` are the four stages, and `exchange` is the selected attempt.
+    main `button` and `more` actions. `exchange` is the selected attempt.
     """
 
     snapshot: ReceiptSnapshot
@@ -99,7 +99,7 @@ class Story:
     verdict: Verdict
     button: Action | None
     more: list[Action]
-    stations: list[Station]
+    stages: list[StageSummary]
     scale: TimeScale
     rows: list[DeliveryRow]
     exchange: Exchange | None
@@ -202,14 +202,14 @@ def event_url(receipt_id: str) -> str:
     return f"/console/receipts/{receipt_id}"
 
 
-def story(
+def event_view(
     visit: PageVisit,
     snapshot: ReceiptSnapshot,
     selection: Selection,
     back: str | None = None,
     *,
     is_update: bool = False,
-) -> Story:
+) -> EventView:
     """Build the view. A live update leaves out the payload, which the page already has."""
     receipt, now = snapshot.receipt, visit.deps.runtime.now()
     event_verdict = verdict(snapshot)
@@ -221,7 +221,7 @@ def story(
     payload = None
     if not is_update and snapshot.body is not None:
         payload = payloads.shown(snapshot.body, receipt.payload_bytes, receipt.content_type)
-    return Story(
+    return EventView(
         snapshot=snapshot,
         selection=selection,
         tenant=visit.selected_tenant,
@@ -233,7 +233,7 @@ def story(
         verdict=event_verdict,
         button=main[0] if main else None,
         more=[*main[1:], *others],
-        stations=stations(as_json(receipt), retrying),
+        stages=stage_summaries(as_json(receipt), retrying),
         scale=scale,
         rows=rows,
         exchange=exchange(snapshot, selection.attempt),

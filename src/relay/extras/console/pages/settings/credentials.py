@@ -79,7 +79,7 @@ async def create_key(visit: PageVisit) -> Response:
 
 async def revoke_key(visit: PageVisit) -> Response:
     await keys.revoke_key(visit.client, visit.path_id(ids.KEY))
-    return visit.redirect_with_notice(KEYS, "key_revoked")
+    return visit.redirect_with_flash(KEYS, "key_revoked")
 
 
 async def create_source(visit: PageVisit) -> Response:
@@ -98,7 +98,7 @@ async def create_source(visit: PageVisit) -> Response:
         return _secret_page(visit, title, SOURCES, created.secret, warnings=warnings)
     if warnings:
         return visit.page("saved.html", title=title, warnings=warnings, back=SOURCES)
-    return visit.redirect_with_notice(SOURCES, "source_made")
+    return visit.redirect_with_flash(SOURCES, "source_made")
 
 
 async def change_source(visit: PageVisit) -> Response:
@@ -120,7 +120,7 @@ async def change_source(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         return await show_source(visit, form_errors(rejection, ("auth", "certificate_subject", "type_from")))
     if changed.secret is None:
-        return visit.redirect_with_notice(SOURCES, "source_changed")
+        return visit.redirect_with_flash(SOURCES, "source_changed")
     return _secret_page(visit, f"Source “{changed.name}” updated", SOURCES, changed.secret)
 
 
@@ -139,7 +139,7 @@ async def rotate_source(visit: PageVisit) -> Response:
 
 async def remove_source(visit: PageVisit) -> Response:
     await sources.remove_source(visit.client, visit.path_id(ids.SOURCE))
-    return visit.redirect_with_notice(SOURCES, "source_removed")
+    return visit.redirect_with_flash(SOURCES, "source_removed")
 
 
 def _secret_page(

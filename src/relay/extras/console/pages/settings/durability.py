@@ -65,8 +65,7 @@ async def show_durability(visit: PageVisit) -> Response:
         if visit.deps.quorum == 1:
             durability = describe_commit(await visit.deps.services.health.commit_settings())
         else:
-            # `sight` reads the primary's replication status.
-            durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
+            durability = describe_durability(await visit.deps.read_replication_status(), visit.deps.quorum)
         heartbeats = await visit.deps.services.health.heartbeats()
         backups = await visit.deps.services.store(BackupStore).status() if visit.is_operator else None
     except StoreUnavailable:

@@ -54,12 +54,12 @@ async def save_event_type(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         return await show_catalog(visit, form_errors(rejection, ("description", "example")))
     warnings = await check_example(visit.client, form.text("type"))
-    return visit.redirect_with_notice(EVENT_TYPES, "example_mismatch" if warnings else "event_type_put")
+    return visit.redirect_with_flash(EVENT_TYPES, "example_mismatch" if warnings else "event_type_put")
 
 
 async def remove_entry(visit: PageVisit) -> Response:
     await remove_event_type(visit.client, visit.request.path_params["name"])
-    return visit.redirect_with_notice(EVENT_TYPES, "event_type_removed")
+    return visit.redirect_with_flash(EVENT_TYPES, "event_type_removed")
 
 
 def _format_example(example: object) -> str:

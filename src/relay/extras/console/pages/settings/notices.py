@@ -58,13 +58,13 @@ async def add(visit: PageVisit) -> Response:
 
 async def send_test(visit: PageVisit) -> Response:
     await service.send_test_notice(visit.client, parse_body(NoticeTest, visit.form.filled("target")))
-    return visit.redirect_with_notice(NOTICES, "notice_tested")
+    return visit.redirect_with_flash(NOTICES, "notice_tested")
 
 
 async def remove(visit: PageVisit) -> Response:
     target = parse_body(RecipientToRemove, visit.form.filled("target")).target
     _, clean_up = await service.remove_recipient(visit.client, target)
-    response = visit.redirect_with_notice(NOTICES, "recipient_removed")
+    response = visit.redirect_with_flash(NOTICES, "recipient_removed")
     response.background = BackgroundTask(clean_up) if clean_up else None
     return response
 
@@ -76,7 +76,7 @@ async def save_delay(visit: PageVisit) -> Response:
         await tenants.change_tenant(visit.own_client, visit.caller.tenant, change)
     except ProblemError as rejection:
         return await show(visit, form_errors(rejection, (_DELAY,)))
-    return visit.redirect_with_notice(NOTICES, "delay_changed")
+    return visit.redirect_with_flash(NOTICES, "delay_changed")
 
 
 routes = [

@@ -13,7 +13,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain.auth.credentials import Scope
-from relay.extras.console.impact import impact_fragment, load_impact, saved_page, unseen_harm
+from relay.extras.console.impact import impact_fragment, impact_to_confirm, load_impact, saved_page
 from relay.extras.console.lists import FROM, ListRequest, form_errors
 from relay.extras.console.pages.settings.durability import PATH
 from relay.extras.console.requests import PageVisit, page_endpoint
@@ -83,7 +83,7 @@ async def show_remove(visit: PageVisit) -> Response:
 async def remove_schema(visit: PageVisit) -> Response:
     event_type, _, version = visit.request.path_params["name"].rpartition("/")
     await withdraw_schema(visit.client, event_type, version)
-    return visit.redirect_with_notice(SCHEMAS, "schema_removed")
+    return visit.redirect_with_flash(SCHEMAS, "schema_removed")
 
 
 async def add_schema(visit: PageVisit) -> Response:
@@ -94,14 +94,14 @@ async def add_schema(visit: PageVisit) -> Response:
     try:
         _require_json(text)
         # If the user saved before the preview appeared, the next page shows any harmful impact.
-        harmful_impact = await unseen_harm(visit, _preview_new)
+        harmful_impact = await impact_to_confirm(visit, _preview_new)
         await put_schema(visit.client, event_type, version, text)
     except ProblemError as rejection:
         return await show_schemas(visit, form_errors(rejection, ()))
     warnings = await check_example(visit.client, event_type)
     if harmful_impact:
         return saved_page(visit, "Schema saved", SCHEMAS, harmful_impact, warnings)
-    return visit.redirect_with_notice(SCHEMAS, "example_mismatch" if warnings else "schema_put")
+    return visit.redirect_with_flash(SCHEMAS, "example_mismatch" if warnings else "schema_put")
 
 
 async def show_impact(visit: PageVisit) -> Response:

@@ -84,7 +84,7 @@ async def save_tenant(visit: PageVisit) -> Response:
     back = f"{TENANTS}/{tenant.id}/settings"
     if changed.warnings:
         return visit.page("saved.html", title="Settings saved", warnings=changed.warnings, back=back)
-    return visit.redirect_with_notice(back, "tenant_changed")
+    return visit.redirect_with_flash(back, "tenant_changed")
 
 
 def _list_url(visit: PageVisit) -> str:
@@ -180,7 +180,7 @@ async def save_branding(visit: PageVisit) -> Response:
         errors = form_errors(rejection, portal, nested=("/portal/",))
         # A general error keeps its empty name.
         return await show_tenant(visit, {f"portal_{name}" if name else "": text for name, text in errors.items()})
-    return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+    return visit.redirect_with_flash(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
 
 
 def _branding_values(tenant: TenantShown) -> dict[str, str]:
@@ -201,14 +201,14 @@ async def create_tenant(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, fields))
     back = _list_url(visit)
-    return visit.redirect_with_notice(back, "tenant_made" if back == TENANTS else "customer_made")
+    return visit.redirect_with_flash(back, "tenant_made" if back == TENANTS else "customer_made")
 
 
 async def change_tenant(visit: PageVisit) -> Response:
     """Turn strict schemas on or off, from the list of tenants."""
     change = parse_body(TenantChange, {"strict_schemas": visit.form.text("strict") == "yes"})
     await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
-    return visit.redirect_with_notice(_list_url(visit), "tenant_changed")
+    return visit.redirect_with_flash(_list_url(visit), "tenant_changed")
 
 
 async def remove_tenant(visit: PageVisit) -> Response:
@@ -218,7 +218,7 @@ async def remove_tenant(visit: PageVisit) -> Response:
         return await show_tenants(visit, form_errors(rejection, ()))
     # `home` is set while the visitor acts in another tenant. That may be the removed one, so switch away from it.
     next_tenant = ALL_TENANTS if visit.caller.home else None
-    return visit.redirect_with_notice(tenant_url(_list_url(visit), next_tenant), "tenant_removed")
+    return visit.redirect_with_flash(tenant_url(_list_url(visit), next_tenant), "tenant_removed")
 
 
 async def switch_tenant(visit: PageVisit) -> Response:
@@ -229,7 +229,7 @@ async def switch_tenant(visit: PageVisit) -> Response:
     tenant = ALL_TENANTS
     if requested := visit.form.text("tenant"):
         tenant = (await select_tenant(visit.deps, visit.visitor.caller, requested)).tenant
-    return visit.redirect_with_notice(tenant_url("/console/", tenant), "moved")
+    return visit.redirect_with_flash(tenant_url("/console/", tenant), "moved")
 
 
 routes = [

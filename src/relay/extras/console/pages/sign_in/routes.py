@@ -17,7 +17,7 @@ from starlette.routing import Route
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.extras.console.deps import ConsoleDeps
-from relay.extras.console.notices import with_notice
+from relay.extras.console.flash_messages import with_flash
 from relay.extras.console.oidc import IdentityProvider, Login, LoginFailed, explain_callback_error
 from relay.extras.console.pages.sign_in.login_cookies import LOGIN_SECONDS, OIDC, delete_login, read_login, save_login
 from relay.extras.console.rendering import render
@@ -76,7 +76,7 @@ async def sign_in(request: Request) -> Response:
     except ProblemError as rejection:
         error = rejection.problem.detail
         return _form(request, visitor.form_token(), destination, status=rejection.problem.kind.status, error=error)
-    response = RedirectResponse(with_notice(destination, "signed_in"), 303)
+    response = RedirectResponse(with_flash(destination, "signed_in"), 303)
     set_session_cookie(request, response, opened.token)
     return response
 
@@ -105,7 +105,7 @@ async def finish_login(request: Request) -> Response:
         token = await _open_user_session(request, secret)
     except LoginFailed as failure:
         return await _failed_login(request, destination, failure)
-    response = RedirectResponse(with_notice(destination, "signed_in"), 303)
+    response = RedirectResponse(with_flash(destination, "signed_in"), 303)
     set_session_cookie(request, response, token)
     delete_login(response, state)
     return response
@@ -175,7 +175,7 @@ def _form(
 async def sign_out(visit: PageVisit) -> Response:
     """End the session on the server, which also invalidates copies of its cookie."""
     await visit.deps.sessions.close(visit.visitor.token)
-    response = RedirectResponse(with_notice(SIGN_IN, "signed_out"), 303)
+    response = RedirectResponse(with_flash(SIGN_IN, "signed_out"), 303)
     delete_session_cookie(response)
     return response
 

@@ -16,7 +16,7 @@ from relay.extras.console.requests import PageVisit
 from relay.extras.ui import wording
 from relay.services.endpoints.health import summarize_endpoints
 from relay.services.endpoints.models import EndpointShown
-from relay.services.endpoints.source_links.fan_out import FanOut, producer_of, read_fan_outs
+from relay.services.endpoints.source_links.fan_out import FanOut, read_fan_outs, routing_of_source
 from relay.services.sources.models import SourceShown
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")
@@ -94,7 +94,7 @@ async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit:
 
 def _types(endpoint: EndpointShown, source: SourceShown) -> list[str]:
     """Return the endpoint's type patterns that the source can send, or all of them if it can send none."""
-    sendable = list(filter(producer_of(source).can_send, endpoint.event_types))
+    sendable = list(filter(routing_of_source(source).can_send, endpoint.event_types))
     return sendable or endpoint.event_types
 
 

@@ -25,7 +25,7 @@ from relay.extras.console.pages.vendors.flow import load_flows
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui import wording
 from relay.services.endpoints.source_links.fan_out import list_sent_types
-from relay.services.endpoints.source_links.flow import source_removal_warnings
+from relay.services.endpoints.source_links.routing_checks import source_removal_warnings
 from relay.services.fields import PageQuery
 from relay.services.parsing import not_found, parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts
@@ -124,7 +124,7 @@ async def set_secret(visit: PageVisit) -> Response:
         return await show_source(visit, form_errors(rejection, ("secret",)))
     if set(warnings) - set(source.warnings):
         return visit.page("saved.html", title="Source updated", warnings=warnings, back=f"{SOURCES}/{source.id}")
-    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")
+    return visit.redirect_with_flash(f"{SOURCES}/{source.id}", "source_changed")
 
 
 async def change_options(visit: PageVisit) -> Response:
@@ -140,7 +140,7 @@ async def change_options(visit: PageVisit) -> Response:
         return visit.page(
             "saved.html", title="Source updated", warnings=changed.warnings, back=f"{SOURCES}/{source.id}"
         )
-    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")
+    return visit.redirect_with_flash(f"{SOURCES}/{source.id}", "source_changed")
 
 
 async def retry_rejections(visit: PageVisit) -> Response:
@@ -154,7 +154,7 @@ async def discard_rejections(visit: PageVisit) -> Response:
     source, _ = await current_vendor(visit)
     await visit.reject_duplicate()
     await rejections.discard_rejections(visit.client, visit.path_id(ids.SOURCE))
-    return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "rejections_discarded")
+    return visit.redirect_with_flash(f"{SOURCES}/{source.id}", "rejections_discarded")
 
 
 async def current_vendor(visit: PageVisit) -> tuple[SourceShown, Provider]:

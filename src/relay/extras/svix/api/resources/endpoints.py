@@ -217,7 +217,7 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
     }
 
 
-async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> EndpointNew:
+async def convert_new(client: Client, given: EndpointIn, type_prefix: str = "") -> EndpointNew:
     """Convert a new endpoint to Relay's options, with Svix's retry schedule, timeout and disabling."""
     options = {**rules.BEHAVIOR, "transport": DEFAULT_TRANSPORT, "secret": given.secret}
     if given.imported_script is not None:
@@ -258,7 +258,7 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
     elif given.paused:
         state = EndpointState.PAUSED
     with _conflicts():
-        new = await read_new(client, given, _type_prefix(client))
+        new = await convert_new(client, given, _type_prefix(client))
         created = await endpoints.create_endpoint(client, new, state=state, svix_id=given.imported_id)
     return respond(endpoint_out(created), 201)
 

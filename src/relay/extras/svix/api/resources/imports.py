@@ -24,8 +24,8 @@ from relay.extras.svix.api.resources.endpoints import (
     EndpointIn,
     EndpointPatch,
     apply_change,
+    convert_new,
     path_endpoint,
-    read_new,
 )
 from relay.extras.svix.api.resources.event_types import EventTypeIn, patch_event_type
 from relay.extras.svix.api.resources.transformations import patch_transformation
@@ -114,7 +114,7 @@ async def check_application(request: Request) -> HttpResponse:
 @router.operation("POST /import/check/endpoints")
 async def check_endpoint(request: Request) -> HttpResponse:
     """Validate a new endpoint of any application, and return its normalized URL."""
-    new = await read_new(request.client, await request.json(EndpointIn))
+    new = await convert_new(request.client, await request.json(EndpointIn))
     return respond({"url": await endpoints.validate_endpoint(request.client, new)})
 
 

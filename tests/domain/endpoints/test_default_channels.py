@@ -1,11 +1,11 @@
-"""Which endpoints get default channels, and the warnings about pinning."""
+"""Which endpoints get default channels, and the warnings about them."""
 
 import pytest
 
-from relay.domain.endpoints.flow import Producer, Subscriber
-from relay.domain.endpoints.pinning import can_pin, default_warnings, recovery_warnings
+from relay.domain.endpoints.default_channels import can_have_channels, default_warnings, recovery_warnings
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 
-SOURCES = [Producer("app"), Producer("billing", "stripe", "stripe")]
+SOURCES = [SourceRouting("app"), SourceRouting("billing", "stripe", "stripe")]
 
 
 @pytest.mark.parametrize(
@@ -23,17 +23,17 @@ SOURCES = [Producer("app"), Producer("billing", "stripe", "stripe")]
     ],
 )
 def test_only_endpoints_for_an_applications_events_are_pinned(fields, expected):
-    assert can_pin(Subscriber("a", **fields), SOURCES) is expected
+    assert can_have_channels(EndpointRouting("a", **fields), SOURCES) is expected
 
 
 def test_default_warns_only_if_it_excludes_a_vendor():
-    assert default_warnings(Subscriber("a", channels=["v1"]), SOURCES)
-    assert not default_warnings(Subscriber("a", event_types=["invoice.*"], channels=["v1"]), SOURCES)
+    assert default_warnings(EndpointRouting("a", channels=["v1"]), SOURCES)
+    assert not default_warnings(EndpointRouting("a", event_types=["invoice.*"], channels=["v1"]), SOURCES)
 
 
 @pytest.mark.parametrize(("old", "new", "warns"), [("", "1", 1), ("1", "2", 1), ("1", "12", 0), ("1", "", 0)])
 def test_narrowing_a_skipping_endpoint_warns(old, new, warns):
-    skipping = Subscriber("a", channels=list(old), state="disabled", when_disabled="skip")
+    skipping = EndpointRouting("a", channels=list(old), state="disabled", when_disabled="skip")
     assert len(recovery_warnings(skipping, list(new), has_default=False)) == warns
     assert not recovery_warnings(skipping, list(new), has_default=True)
-    assert not recovery_warnings(Subscriber("a", channels=list(old)), list(new), has_default=False)
+    assert not recovery_warnings(EndpointRouting("a", channels=list(old)), list(new), has_default=False)

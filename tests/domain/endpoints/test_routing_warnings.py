@@ -3,9 +3,15 @@
 import pytest
 
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber, link_warnings
+from relay.domain.endpoints.routing_warnings import (
+    MAX_CHECKED,
+    EndpointRouting,
+    SourceRouting,
+    TenantRouting,
+    link_warnings,
+)
 
-LIVE, EU, OWN = Producer("live", "stripe", "stripe"), Producer("live", "eu", "stripe"), Producer("live")
+LIVE, EU, OWN = SourceRouting("live", "stripe", "stripe"), SourceRouting("live", "eu", "stripe"), SourceRouting("live")
 
 # Warnings have no codes, so each is recognized by a term that only it contains.
 TERMS = {
@@ -37,11 +43,11 @@ def by_endpoint(warnings):
 
 
 def handler(**fields):
-    return Subscriber.of(EndpointConfig(**{"name": "app", "url": "", "source": "live", **fields}))
+    return EndpointRouting.of(EndpointConfig(**{"name": "app", "url": "", "source": "live", **fields}))
 
 
-def flow(*endpoints, source=LIVE, **options):
-    return Flow({source.name: source}, {each.name: each for each in endpoints}, **options)
+def routing(*endpoints, source=LIVE, **options):
+    return TenantRouting({source.name: source}, {each.name: each for each in endpoints}, **options)
 
 
 @pytest.mark.parametrize(
@@ -83,15 +89,15 @@ def test_only_what_the_source_cannot_send_is_a_warning(fields, for_vendor, for_a
 
 
 def test_a_source_needs_an_endpoint_unless_it_may_send_to_customers():
-    assert flow(handler()).warnings() == flow(handler(source=None)).warnings() == []
-    for unreceived in (flow(), flow(is_organization=True), flow(source=OWN)):
+    assert routing(handler()).warnings() == routing(handler(source=None)).warnings() == []
+    for unreceived in (routing(), routing(is_organization=True), routing(source=OWN)):
         assert kinds(unreceived.warnings()) == ["unreceived"]
-    assert flow(source=OWN, is_organization=True).warnings() == []
-    assert Flow({"job": Producer("job", "heartbeat", "token")}, {}).warnings() == []
+    assert routing(source=OWN, is_organization=True).warnings() == []
+    assert TenantRouting({"job": SourceRouting("job", "heartbeat", "token")}, {}).warnings() == []
 
 
 def test_a_change_warns_only_about_what_it_disconnects():
-    both = flow(handler(), handler(name="archive", source=None, event_types=["stripe.*"]))
+    both = routing(handler(), handler(name="archive", source=None, event_types=["stripe.*"]))
     one = both.with_endpoint("app", None)
     none = one.with_endpoint("archive", None)
 
@@ -102,24 +108,26 @@ def test_a_change_warns_only_about_what_it_disconnects():
 
 
 def test_a_partly_read_tenant_gets_no_false_warning():
-    sources = {str(each): Producer(str(each)) for each in range(MAX_CHECKED + 1)}
-    assert Flow(sources, {"app": handler()}).with_source("0", None).warnings() == []
+    sources = {str(each): SourceRouting(str(each)) for each in range(MAX_CHECKED + 1)}
+    assert TenantRouting(sources, {"app": handler()}).with_source("0", None).warnings() == []
 
 
 @pytest.mark.parametrize("source", ["mail", None])
 @pytest.mark.parametrize("is_new", [True, False])
 def test_a_former_type_gets_a_warning_at_a_new_source(source, is_new):
-    endpoints = {"a": Subscriber("a", source, ["postmark.unknown"])}
-    warnings = Flow({"mail": Producer("mail", "postmark", "postmark", is_new)}, endpoints).warnings()
+    endpoints = {"a": EndpointRouting("a", source, ["postmark.unknown"])}
+    warnings = TenantRouting({"mail": SourceRouting("mail", "postmark", "postmark", is_new)}, endpoints).warnings()
     assert by_endpoint(warnings) == ([("a", "former_type")] if is_new else [])
 
 
 @pytest.mark.parametrize("source", ["live", None])
 def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
-    many = [Subscriber(str(each), event_types=["order.*"]) for each in range(MAX_CHECKED + 1)]
-    received = flow(*many, handler(source=source))
-    assert flow().unchecked(["live"]) == received.unchecked(["live"]) == []
-    assert kinds(flow(*many).unchecked(["live"])) == kinds(received.unchecked(["live"], without="app")) == ["unchecked"]
+    many = [EndpointRouting(str(each), event_types=["order.*"]) for each in range(MAX_CHECKED + 1)]
+    received = routing(*many, handler(source=source))
+    assert routing().unchecked(["live"]) == received.unchecked(["live"]) == []
+    assert (
+        kinds(routing(*many).unchecked(["live"])) == kinds(received.unchecked(["live"], without="app")) == ["unchecked"]
+    )
 
 
 @pytest.mark.parametrize("link", ["live", None])
@@ -127,8 +135,11 @@ def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
     ("source", "expected"), [(LIVE, ["unordered"]), (LIVE._replace(lacks_ordering_key=True), ["keyless"]), (OWN, [])]
 )
 def test_latest_only_warns_about_the_vendors_that_an_endpoint_receives(link, source, expected):
-    endpoints = [Subscriber("a", link, latest_only=True), Subscriber("b", event_types=["site.*"], latest_only=True)]
-    assert kinds(Flow({"live": source}, {each.name: each for each in endpoints}).warnings()) == expected
+    endpoints = [
+        EndpointRouting("a", link, latest_only=True),
+        EndpointRouting("b", event_types=["site.*"], latest_only=True),
+    ]
+    assert kinds(TenantRouting({"live": source}, {each.name: each for each in endpoints}).warnings()) == expected
 
 
 def test_endpoint_of_another_source_receives_nothing():
@@ -136,23 +147,25 @@ def test_endpoint_of_another_source_receives_nothing():
 
 
 def test_own_endpoint_that_misses_the_events_changes_the_remedy():
-    (with_endpoint,) = flow().with_endpoint("app", handler(channels=("eu",))).unreceived_since(flow(handler()))
-    (without_endpoint,) = flow().unreceived_since(flow(handler()))
+    (with_endpoint,) = routing().with_endpoint("app", handler(channels=("eu",))).unreceived_since(routing(handler()))
+    (without_endpoint,) = routing().unreceived_since(routing(handler()))
     assert with_endpoint != without_endpoint
 
 
 def test_only_a_changed_prefix_disconnects_an_endpoint():
     endpoints = handler(source=None, event_types=("stripe.*",)), handler(name="all", source=None, event_types=("*",))
-    assert by_endpoint(flow(*endpoints, source=EU).disconnected_since(flow(*endpoints))) == [("app", "new_prefix")]
-    assert flow(*endpoints).disconnected_since(flow(*endpoints)) == []
+    assert by_endpoint(routing(*endpoints, source=EU).disconnected_since(routing(*endpoints))) == [
+        ("app", "new_prefix")
+    ]
+    assert routing(*endpoints).disconnected_since(routing(*endpoints)) == []
 
 
 def test_incomplete_flow_is_neither_changed_nor_compared():
     endpoints = [
-        Subscriber(f"e{number}", event_types=("stripe.*",), latest_only=True) for number in range(MAX_CHECKED + 1)
+        EndpointRouting(f"e{number}", event_types=("stripe.*",), latest_only=True) for number in range(MAX_CHECKED + 1)
     ]
-    large = flow(*endpoints)
+    large = routing(*endpoints)
     assert large.with_endpoint("e0", None) is large
     assert large.source_warnings("live") == []
-    assert flow(*endpoints, source=EU).disconnected_since(large) == []
-    assert flow(*endpoints, source=OWN, is_organization=True).unchecked(["live"]) == []
+    assert routing(*endpoints, source=EU).disconnected_since(large) == []
+    assert routing(*endpoints, source=OWN, is_organization=True).unchecked(["live"]) == []

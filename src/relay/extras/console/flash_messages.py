@@ -1,4 +1,4 @@
-"""The confirmation messages shown after an action.
+"""Flash messages: the confirmations shown after an action.
 
 The URL carries only a message's code, so a crafted link cannot put text on a page.
 """
@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-NOTICE_PARAMETER = "said"
+FLASH_PARAMETER = "said"
 
-NOTICES: Mapping[str, str] = {
+FLASH_MESSAGES: Mapping[str, str] = {
     "signed_in": "You are signed in.",
     "signed_out": "You are signed out.",
     "session_over": "Your session has expired. Sign in again.",
@@ -58,12 +58,12 @@ NOTICES: Mapping[str, str] = {
 }
 
 
-def notice(code: str | None) -> str | None:
-    return NOTICES.get(code or "")
+def flash_message(code: str | None) -> str | None:
+    return FLASH_MESSAGES.get(code or "")
 
 
-def with_notice(path: str, code: str) -> str:
-    """Add a query parameter to `path` that makes the page show the message `NOTICES[code]`."""
-    assert code in NOTICES, code
+def with_flash(path: str, code: str) -> str:
+    """Add a query parameter to `path` that makes the page show the message `FLASH_MESSAGES[code]`."""
+    assert code in FLASH_MESSAGES, code
     separator = "&" if "?" in path else "?"
-    return f"{path}{separator}{urlencode({NOTICE_PARAMETER: code})}"
+    return f"{path}{separator}{urlencode({FLASH_PARAMETER: code})}"

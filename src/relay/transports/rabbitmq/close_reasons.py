@@ -10,11 +10,11 @@ _HEADER_BYTES = 7
 # Matches a connection.close or connection.blocked frame, up to the start of its reason text. The parts are: frame type
 # 1 (a method), channel 0, the payload size, class 10, either method 50 (close) with a reply code or method 60
 # (blocked), and the text's length.
-_NOTICE = re.compile(rb"\x01\0\0.{4}\0\x0a\0(?:(?P<close>\x32..)|\x3c)(?P<length>.)", re.DOTALL)
+_CLOSE_OR_BLOCKED = re.compile(rb"\x01\0\0.{4}\0\x0a\0(?:(?P<close>\x32..)|\x3c)(?P<length>.)", re.DOTALL)
 _CHANNEL_LIMIT = re.compile(r"number of channels opened .* limit of \((\d+)\)")
 
 
-class Notices:
+class CloseAndBlockReasons:
     """A parser that keeps the latest close and block reasons of one connection. The caller must limit frame sizes."""
 
     def __init__(self) -> None:
@@ -36,10 +36,10 @@ class Notices:
             size = _HEADER_BYTES + payload_size + 1
             if len(unread) < size:
                 return
-            if notice := _NOTICE.match(unread, 0, size):
-                start, length = notice.end(), notice["length"][0]
+            if frame := _CLOSE_OR_BLOCKED.match(unread, 0, size):
+                start, length = frame.end(), frame["length"][0]
                 text = unread[start : start + length].decode(errors="replace")
-                if notice["close"]:
+                if frame["close"]:
                     self.close_reason = text
                 else:
                     self.block_reason = text

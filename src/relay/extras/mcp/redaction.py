@@ -57,7 +57,7 @@ _LIMIT = re.compile("|".join(map(re.escape, LIMIT_DESCRIPTIONS.values())))
 _QUOTATIONS = (re.compile(r'"(?:.*"|.*)', re.DOTALL), re.compile(r"\((?:.*\)|.*)", re.DOTALL))
 
 
-class Disclosure:
+class OutputRedactor:
     """The masking for one tool call, with the secrets that it has learned so far.
 
     `payloads` is the flag `--payloads`. Without it, all text that can quote a payload or a response is withheld.

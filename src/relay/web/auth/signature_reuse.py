@@ -35,7 +35,7 @@ class _Claim(NamedTuple):
     first: asyncio.Future[bytes]
 
 
-class ReplayGuard:
+class SignatureReuseGuard:
     """Detects reused signatures. Requests that arrive during a database query are batched into the next query."""
 
     def __init__(self, requests: SignedRequests) -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.extras.mcp.disclosure import TRUNCATED, Disclosure
+from relay.extras.mcp.redaction import TRUNCATED, OutputRedactor
 from relay.wording.limits import LIMIT_DESCRIPTIONS
 
 TOKEN = "eo7c1f09ab34de56f7"
@@ -26,19 +26,19 @@ TOKEN = "eo7c1f09ab34de56f7"
     ],
 )
 def test_recognizable_secret_is_masked(text):
-    assert TOKEN not in Disclosure(None, payloads=True).content(text)
+    assert TOKEN not in OutputRedactor(None, payloads=True).content(text)
 
 
 def test_token_in_a_hostname_is_masked_but_ordinary_query_values_stay_in_names():
-    show, url = Disclosure(None, payloads=False), f"https://{TOKEN}.example.com/?env=production"
-    show.learn_url(url)
+    redactor, url = OutputRedactor(None, payloads=False), f"https://{TOKEN}.example.com/?env=production"
+    redactor.learn_url(url)
 
-    assert TOKEN not in show.url(url)
-    assert show.text("production") == "production"
+    assert TOKEN not in redactor.url(url)
+    assert redactor.text("production") == "production"
 
 
 def test_text_is_masked_before_it_is_truncated():
-    assert Disclosure(TOKEN, payloads=False).text(f"a\u202e{TOKEN} and more", 9) == f"a *** and{TRUNCATED}"
+    assert OutputRedactor(TOKEN, payloads=False).text(f"a\u202e{TOKEN} and more", 9) == f"a *** and{TRUNCATED}"
 
 
 @pytest.mark.parametrize(
@@ -46,24 +46,24 @@ def test_text_is_masked_before_it_is_truncated():
 )
 @pytest.mark.parametrize("form", ['failed with "{}".', "disabled ({}).", 'disabled ({0}). It failed with "{0}".'])
 def test_diagnosis_quotes_no_error_without_payloads(form, error):
-    assert "private" not in Disclosure(None, payloads=False).diagnosis(form.format(error))
+    assert "private" not in OutputRedactor(None, payloads=False).diagnosis(form.format(error))
 
 
 @pytest.mark.parametrize("cause", [*LIMIT_DESCRIPTIONS.values(), f"event a (rcp_{'0' * 32}) is ahead"])
 def test_diagnosis_keeps_its_own_asides(cause):
-    shown = Disclosure(None, payloads=False).diagnosis(f'{cause}. It failed with "503 private". Wait.')
+    shown = OutputRedactor(None, payloads=False).diagnosis(f'{cause}. It failed with "503 private". Wait.')
     assert shown == f"{cause}. It failed with [http_503]. Wait."
 
 
 def test_diagnosis_keeps_the_text_between_two_errors():
-    shown = Disclosure(None, payloads=False).diagnosis('a failed with "503 private". b was disabled (410 private).')
+    shown = OutputRedactor(None, payloads=False).diagnosis('a failed with "503 private". b was disabled (410 private).')
     assert shown == "a failed with [http_503]. b was disabled [http_410]."
 
 
 def test_excerpt_shows_the_whole_word():
-    assert "order 1042" in Disclosure(None, payloads=True).excerpt(f"total 910425 {'x ' * 5000} order 1042", "1042")
+    assert "order 1042" in OutputRedactor(None, payloads=True).excerpt(f"total 910425 {'x ' * 5000} order 1042", "1042")
 
 
 def test_filter_shows_no_string():
-    shown = Disclosure(None, payloads=True).filter({"data": {"amount": {"$gte": 5}, "k": [f'{TOKEN}":']}})
+    shown = OutputRedactor(None, payloads=True).filter({"data": {"amount": {"$gte": 5}, "k": [f'{TOKEN}":']}})
     assert shown == '{"data": {"amount": {"$gte": 5}, "k": ["***"]}}'

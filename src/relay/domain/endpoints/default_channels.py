@@ -1,8 +1,7 @@
 """Decide which endpoints get channels from an organization's default, or from an update of every endpoint.
 
-To "pin" an endpoint is to give it channels, such as a payload version. It then gets no events without a channel, which
-includes all of a vendor's. A `Subscriber` is an endpoint, and a `Producer` is a source. Only a vendor's source has a
-`type_prefix`.
+An endpoint with channels, such as a payload version, gets no events without a channel. That includes all of a vendor's.
+Only a vendor's source has a `type_prefix`.
 """
 
 from __future__ import annotations
@@ -11,13 +10,13 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 from relay.domain.endpoints.config import EndpointState, WhenDisabled
-from relay.domain.endpoints.flow import Producer, Subscriber
 from relay.domain.endpoints.operational import operational_patterns
+from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.filters.warnings import can_match_source
 
 
-def can_pin(endpoint: Subscriber, sources: Iterable[Producer]) -> bool:
+def can_have_channels(endpoint: EndpointRouting, sources: Iterable[SourceRouting]) -> bool:
     """Return False for an endpoint that asks only for vendors' or Relay's own events, which have no channels."""
     if endpoint.source is not None:
         return any(source.name == endpoint.source and source.type_prefix is None for source in sources)
@@ -30,15 +29,15 @@ def can_pin(endpoint: Subscriber, sources: Iterable[Producer]) -> bool:
     return not all(pattern in relay_patterns or pattern.startswith(vendor_prefixes) for pattern in endpoint.event_types)
 
 
-def received_vendors(endpoint: Subscriber, sources: Iterable[Producer]) -> list[Producer]:
+def received_vendors(endpoint: EndpointRouting, sources: Iterable[SourceRouting]) -> list[SourceRouting]:
     """Return the vendors whose events the endpoint gets as long as it has no channels."""
-    unpinned = replace(endpoint, channels=())
-    return [source for source in sources if source.type_prefix and unpinned.receives(source)]
+    without_channels = replace(endpoint, channels=())
+    return [source for source in sources if source.type_prefix and without_channels.receives(source)]
 
 
-def default_warnings(pinned: Subscriber, sources: Iterable[Producer]) -> list[str]:
+def default_warnings(endpoint: EndpointRouting, sources: Iterable[SourceRouting]) -> list[str]:
     """Warn if the default channels keep a vendor's events from an endpoint that also wants other events."""
-    vendors = received_vendors(pinned, sources)
+    vendors = received_vendors(endpoint, sources)
     if not vendors:
         return []
     warning = (
@@ -48,7 +47,7 @@ def default_warnings(pinned: Subscriber, sources: Iterable[Producer]) -> list[st
     return [warning]
 
 
-def recovery_warnings(old: Subscriber, channels: Collection[str], *, has_default: bool) -> list[str]:
+def recovery_warnings(old: EndpointRouting, channels: Collection[str], *, has_default: bool) -> list[str]:
     """Warn if new channels keep a recovery from sending the events that a disabled endpoint has skipped."""
     is_skipping = (old.state, old.when_disabled) == (EndpointState.DISABLED, WhenDisabled.SKIP)
     is_narrowed = channels and not (old.channels and set(old.channels).issubset(channels))

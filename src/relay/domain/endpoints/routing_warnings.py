@@ -1,10 +1,10 @@
 """Find the sources that nothing receives, and the endpoints that ask for events their source cannot send.
 
-A `Flow` is a snapshot of one tenant's sources (each a `Producer`) and endpoints (each a `Subscriber`). A vendor's types
-all start with its source's prefix, and its events have no channels. An application can send anything.
+A `TenantRouting` is a snapshot of one tenant's sources and endpoints. A vendor's types all start with its source's
+prefix, and its events have no channels. An application can send anything.
 
 A `Solver` decides whether a filter can match, within a work limit. There are no false warnings: a filter that is too
-complex counts as matching, and `Flow.unchecked` reports what was too large to check.
+complex counts as matching, and `TenantRouting.unchecked` reports what was too large to check.
 """
 
 from __future__ import annotations
@@ -29,13 +29,16 @@ HEARTBEAT_PREFIX = "heartbeat"
 """A source with this type prefix only shows that a job still runs, so it needs no endpoint."""
 
 _MAX_PATTERNS = 5_000
-_MAX_FLOW_STEPS = 10 * MAX_STEPS
+_MAX_TENANT_STEPS = 10 * MAX_STEPS
 _MAX_CATCH_ALL_ENDPOINTS = 5
 _MAX_NAMES_IN_MESSAGE = 5
 
 
-class Producer(NamedTuple):
-    """A source. An application has neither `type_prefix` nor `provider`."""
+class SourceRouting(NamedTuple):
+    """The settings that decide which events a source can send.
+
+    An application has neither `type_prefix` nor `provider`.
+    """
 
     name: str
     type_prefix: str | None = None
@@ -56,7 +59,7 @@ class Producer(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Subscriber:
+class EndpointRouting:
     """The settings that decide which events an endpoint gets."""
 
     name: str
@@ -69,7 +72,7 @@ class Subscriber:
     latest_only: bool = False
 
     @classmethod
-    def of(cls, config: EndpointConfig, state: str = EndpointState.ACTIVE) -> Subscriber:
+    def of(cls, config: EndpointConfig, state: str = EndpointState.ACTIVE) -> EndpointRouting:
         return cls(
             config.name,
             config.source,
@@ -81,7 +84,7 @@ class Subscriber:
             config.latest_only,
         )
 
-    def receives(self, source: Producer, solver: Solver | None = None) -> bool:
+    def receives(self, source: SourceRouting, solver: Solver | None = None) -> bool:
         """Return whether the endpoint can get some of the source's events."""
         if self.source not in (None, source.name):
             return False
@@ -97,7 +100,7 @@ class Subscriber:
         return can_match_source(self.filter, self.event_types, source.name, source.start, solver)
 
 
-def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver | None = None) -> list[str]:
+def link_warnings(endpoint: EndpointRouting, source: SourceRouting | None, solver: Solver | None = None) -> list[str]:
     """Check an endpoint against its source, which is None if it does not exist."""
     if endpoint.source is None:
         return []
@@ -123,7 +126,9 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
     return warnings + latest_only_warnings(endpoint, [source], solver)
 
 
-def latest_only_warnings(endpoint: Subscriber, sources: Iterable[Producer], solver: Solver | None = None) -> list[str]:
+def latest_only_warnings(
+    endpoint: EndpointRouting, sources: Iterable[SourceRouting], solver: Solver | None = None
+) -> list[str]:
     """Warn about the vendors whose events `latest_only` cannot replace, or may replace with an older state."""
     if not endpoint.latest_only:
         return []
@@ -159,7 +164,7 @@ def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
     return False
 
 
-def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
+def _wrong_types(source: SourceRouting, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
     """Warn about the patterns that lack the source's prefix, and suggest corrected ones."""
     if wrong := [pattern for pattern in dict.fromkeys(patterns) if not source.can_send(pattern)]:
         suggested = [_with_start(source, pattern) for pattern in wrong]
@@ -172,7 +177,7 @@ def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool =
         )
 
 
-def _former_type(source: Producer, endpoint: Subscriber) -> Iterator[str]:
+def _former_type(source: SourceRouting, endpoint: EndpointRouting) -> Iterator[str]:
     """Warn about an endpoint that asks for the events that had no type in 0.4.0."""
     provider = PROVIDERS.get(source.provider or "")
     former = f"{source.start}unknown"
@@ -181,7 +186,7 @@ def _former_type(source: Producer, endpoint: Subscriber) -> Iterator[str]:
         yield f"Events that were {former} before version 0.5.0 have their own types at {source.name}. Use those."
 
 
-def _with_start(source: Producer, pattern: str) -> str:
+def _with_start(source: SourceRouting, pattern: str) -> str:
     """Return the pattern that the user probably meant. It may have a former prefix, or be only a prefix."""
     for prefix in filter(None, (source.type_prefix, source.provider)):
         if f"{pattern}.".lower().startswith(f"{prefix}.".lower()):
@@ -195,13 +200,13 @@ def _listed(names: Sequence[str]) -> str:
 
 
 @dataclass(frozen=True)
-class Flow:
+class TenantRouting:
     """A tenant's sources and endpoints, by name. If either has more than `MAX_CHECKED`, some may be missing."""
 
-    sources: Mapping[str, Producer]
-    endpoints: Mapping[str, Subscriber]
+    sources: Mapping[str, SourceRouting]
+    endpoints: Mapping[str, EndpointRouting]
     is_organization: bool = False
-    _solver: Solver = field(default_factory=lambda: Solver(_MAX_FLOW_STEPS), init=False, compare=False)
+    _solver: Solver = field(default_factory=lambda: Solver(_MAX_TENANT_STEPS), init=False, compare=False)
 
     @cached_property
     def is_complete(self) -> bool:
@@ -209,8 +214,8 @@ class Flow:
         patterns = sum(len(endpoint.event_types) for endpoint in self.endpoints.values())
         return max(len(self.sources), len(self.endpoints)) <= MAX_CHECKED and patterns <= _MAX_PATTERNS
 
-    def with_endpoint(self, name: str, endpoint: Subscriber | None) -> Flow:
-        """Return the flow after an endpoint is replaced or removed. An incomplete flow stays as it is."""
+    def with_endpoint(self, name: str, endpoint: EndpointRouting | None) -> TenantRouting:
+        """Return a copy in which an endpoint is replaced or removed. An incomplete snapshot stays as it is."""
         if not self.is_complete:
             return self
         endpoints = dict(self.endpoints)
@@ -219,8 +224,8 @@ class Flow:
             endpoints[name] = endpoint
         return replace(self, endpoints=endpoints)
 
-    def with_source(self, name: str, source: Producer | None) -> Flow:
-        """Return the flow after a source is replaced or removed. An incomplete flow stays as it is."""
+    def with_source(self, name: str, source: SourceRouting | None) -> TenantRouting:
+        """Return a copy in which a source is replaced or removed. An incomplete snapshot stays as it is."""
         if not self.is_complete:
             return self
         sources = dict(self.sources)
@@ -254,12 +259,12 @@ class Flow:
         return [text for warnings in self.warnings_by_source().values() for text in warnings]
 
     def unchecked(self, names: Iterable[str], *, without: str | None = None) -> list[str]:
-        """Warn if an incomplete flow shows no endpoint for these sources, other than the endpoint `without`."""
+        """Warn if an incomplete snapshot shows no endpoint for these sources, other than the endpoint `without`."""
         if self.is_complete:
             return []
         unknown = []
         for name in names:
-            if self._may_send_to_customers(self.sources.get(name, Producer(name))):
+            if self._may_send_to_customers(self.sources.get(name, SourceRouting(name))):
                 continue
             receivers = self._known_receivers.get(name, set()) - {without}
             if not receivers:
@@ -268,7 +273,7 @@ class Flow:
             return [f"The tenant has too many sources or endpoints to check that anything receives {_listed(unknown)}."]
         return []
 
-    def unreceived_since(self, before: Flow) -> list[str]:
+    def unreceived_since(self, before: TenantRouting) -> list[str]:
         """Warn about the sources that a change has left without an endpoint."""
         warnings = []
         for source in self.sources.values():
@@ -277,7 +282,7 @@ class Flow:
                 warnings += unreceived
         return warnings
 
-    def disconnected_since(self, before: Flow) -> list[str]:
+    def disconnected_since(self, before: TenantRouting) -> list[str]:
         """Warn about the endpoints without a `source` whose types no longer match, because a prefix has changed."""
         if not self.is_complete:
             return []
@@ -307,20 +312,20 @@ class Flow:
                 receivers[source.name].add(endpoint.name)
         return receivers
 
-    def _endpoints_naming(self, source: str | None) -> list[Subscriber]:
+    def _endpoints_naming(self, source: str | None) -> list[EndpointRouting]:
         """Return the endpoints whose `source` has this value."""
         return [endpoint for endpoint in self.endpoints.values() if endpoint.source == source]
 
-    def _may_send_to_customers(self, source: Producer) -> bool:
+    def _may_send_to_customers(self, source: SourceRouting) -> bool:
         return self.is_organization and source.type_prefix is None
 
-    def _is_received(self, source: Producer) -> bool:
+    def _is_received(self, source: SourceRouting) -> bool:
         """Return whether some endpoint may get the source's events. If that cannot be checked, assume so."""
         if self._may_send_to_customers(source) or not self.is_complete:
             return True
         return any(endpoint.receives(source, self._solver) for endpoint in self.endpoints.values())
 
-    def _unreceived(self, source: Producer) -> Iterator[str]:
+    def _unreceived(self, source: SourceRouting) -> Iterator[str]:
         if source.type_prefix != HEARTBEAT_PREFIX and not self._is_received(source):
             if self._endpoints_naming(source.name):
                 remedy = "Check its endpoints' types, filters and states."
