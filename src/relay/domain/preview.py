@@ -28,7 +28,7 @@ _BOOKKEEPING = ("public_only", "portal_fields", "svix_id", "max_in_flight_is_exp
 
 
 class Treatment(Enum):
-    """What one configuration of an endpoint does with an event."""
+    """The result of running an event through one configuration of an endpoint: its routing rules, then its script."""
 
     NOT_ROUTED = auto()
     CANCELED = auto()
@@ -37,6 +37,7 @@ class Treatment(Enum):
 
     @property
     def is_wanted(self) -> bool:
+        """Whether the event is routed to the endpoint and its script does not cancel it."""
         return self in (Treatment.SENT, Treatment.FAILED)
 
 

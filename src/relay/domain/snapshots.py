@@ -1,7 +1,8 @@
 """Decide when an open database transaction slows Relay.
 
-PostgreSQL keeps every row version that an open snapshot may need, so each event costs more than the one before. The
-harm depends on the number of writes since then. The transaction's age separates a forgotten session from a slow query.
+While a transaction is open, PostgreSQL keeps every row version that it may need, so each event costs more than the one
+before. The harm depends on the number of writes since the transaction began. Its age distinguishes a forgotten session
+from a slow query.
 """
 
 from __future__ import annotations

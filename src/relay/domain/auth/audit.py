@@ -124,7 +124,7 @@ def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
 
 
 def _comparable(value: object) -> object:
-    """Mark the booleans in a JSON value, because Python considers `True` equal to 1."""
+    """Pair each scalar in a JSON value with whether it is a boolean, because Python considers `True` equal to 1."""
     if isinstance(value, Mapping):
         return {key: _comparable(member) for key, member in value.items()}
     if isinstance(value, list):

@@ -44,7 +44,10 @@ if TYPE_CHECKING:
     from relay.domain.endpoints.signing import Signer
 
 MAX_SOURCES_TRIED = 8
-"""How many signing sources with the same name a signature is checked against. Newer ones must send their IDs."""
+"""Sources in different tenants can share a name. A signature is checked against only this many of them, oldest first.
+
+Any further source must send its ID instead of its name.
+"""
 
 _VENDOR_SCOPES = effective_scopes({Scope.INGEST})
 
@@ -78,7 +81,7 @@ class CredentialSet:
         self.tenants: SharedMap[str, bool] = SharedMap()
         self.parents: SharedMap[str, str] = SharedMap()
         self.restricting: SharedMap[str, bool] = SharedMap()
-        self.is_empty = True
+        self.is_empty = True  # True if there is no API key and no application source.
         # API keys, by the SHA-256 of their secrets.
         self._keys: SharedMap[bytes, Key] = SharedMap()
         self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
@@ -119,7 +122,7 @@ class CredentialSet:
     def _changed_signing_ids(
         self, changes: Mapping[UUID, Source | VendorSource | None]
     ) -> dict[str, tuple[UUID, ...] | None]:
-        """Return the IDs of the signing sources, oldest first, for each name that the changes affect."""
+        """Return the IDs of the signing sources, oldest first, for each affected name. None removes the name."""
         ids_by_name: dict[str, set[UUID]] = {}
 
         def ids_of(name: str) -> set[UUID]:
@@ -143,7 +146,7 @@ class CredentialSet:
         return (tenant, name) in self._sources or (tenant, name) in self._vendors
 
     def signing_sources(self, name_or_id: str) -> list[Source]:
-        """Return the sources that may have signed a request with this `Relay-Source`. Only their secrets can tell."""
+        """Return the sources that may have signed a request with this `Relay-Source`. The caller tries each one."""
         source_ids = list((self._signing_ids.get(name_or_id) or ())[:MAX_SOURCES_TRIED])
         if name_or_id.startswith(ids.SOURCE):
             with suppress(ids.InvalidId):
@@ -176,11 +179,11 @@ class CredentialSet:
         return self._with_restriction(vendor), until
 
     def owner_of(self, vendor: VendorSource) -> Owner:
-        """Return the organization, tenant and source whose shares of a gateway's buffers the source's requests use."""
+        """Return the source's organization, tenant and name. A gateway divides its buffers fairly among these."""
         return self.parents.get(vendor.tenant) or vendor.tenant, vendor.tenant, vendor.name
 
     def _with_restriction(self, vendor: VendorSource) -> VendorSource:
-        """Return the source as restricted if a customer configured it and its organization restricts customer keys.
+        """Apply the portal's limits to a source that a customer configured, if its organization restricts customers.
 
         This is decided at each lookup, because the organization's setting can change while the source does not.
         """
@@ -198,15 +201,15 @@ class CredentialSet:
         if presented.bearer is not None:
             return self._authenticate_bearer(presented.bearer, presented, now)
         if presented.signed is not None:
-            name, secret_id = presented.signed
+            source_name, secret_id = presented.signed
             source, _ = self._signing_secrets.get(secret_id) or (None, None)
-            if source is None or source.name != name:
+            if source is None or source.name != source_name:
                 return _UNSIGNED
         else:
             source = self._source_by_subject(presented.subjects)
             if source is None:
                 return _INVALID if presented.subjects else _MISSING
-        return self._authenticate_source(source, None, presented, now, bearer=False)
+        return self._authenticate_source(source, None, presented, now, has_bearer=False)
 
     def _authenticate_vendor(self, revision: VendorRevision) -> Identity | AuthFailure:
         vendor = self.vendor_by_id(revision.source_id)
@@ -220,14 +223,15 @@ class CredentialSet:
         return matches[0] if len(matches) == 1 else None
 
     def _authenticate_bearer(
-        self, bearer: bytes, presented: PresentedCredentials, now: float
+        self, token_sha256: bytes, presented: PresentedCredentials, now: float
     ) -> Identity | AuthFailure:
-        key = self._keys.get(bearer)
+        """Authenticate a token, given its SHA-256. It is either an API key or a source's own secret."""
+        key = self._keys.get(token_sha256)
         if key is None:
-            source, secret = self._by_secret.get(bearer) or (None, None)
+            source, secret = self._by_secret.get(token_sha256) or (None, None)
             if source is None or secret is None or not secret.is_active(now) or not source.accepts_own_bearer_secret:
                 return _INVALID
-            return self._authenticate_source(source, None, presented, now, bearer=True)
+            return self._authenticate_source(source, None, presented, now, has_bearer=True)
         if key.expiry is not None and now >= key.expiry.until:
             return _INVALID
         if key.source is None:
@@ -237,19 +241,22 @@ class CredentialSet:
             scopes = effective_scopes(key.scopes)
             return Identity(key.tenant, key.actor, key.actor, scopes, None, key.expiry, key.endpoint)
         source = self.source(key.tenant, key.source)
-        return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)
+        return _INVALID if source is None else self._authenticate_source(source, key, presented, now, has_bearer=True)
 
     def _authenticate_source(
-        self, source: Source, key: Key | None, presented: PresentedCredentials, now: float, *, bearer: bool
+        self, source: Source, key: Key | None, presented: PresentedCredentials, now: float, *, has_bearer: bool
     ) -> Identity | AuthFailure:
-        """Check that the request passes every method that its source requires. `bearer` means that its token passed."""
-        satisfied = {Proof.BEARER} if bearer else set()
+        """Check that the request passes every method that its source requires.
+
+        `has_bearer` means that its bearer token is valid. `key` is the token's API key, unless it is a source's secret.
+        """
+        satisfied = {Proof.BEARER} if has_bearer else set()
         if presented.signed is not None:
-            name, secret_id = presented.signed
-            signers = {secret.secret_id for secret in source.secrets if secret.is_active(now)}
-            if name != source.name:
+            source_name, secret_id = presented.signed
+            active_secret_ids = {secret.secret_id for secret in source.secrets if secret.is_active(now)}
+            if source_name != source.name:
                 return _INVALID
-            if secret_id not in signers:
+            if secret_id not in active_secret_ids:
                 return _UNSIGNED
             satisfied.add(Proof.HMAC)
         if Proof.MTLS in source.auth and presented.subjects:
@@ -281,7 +288,7 @@ class _SourceIndex:
         self.signing_secrets = {secret.secret_id: (source, secret) for source, secret in secrets if secret.secret_id}
         self.by_url: dict[bytes, tuple[VendorSource, float]] = {}
         for vendor in vendors:
-            # The current credential comes last, so a URL that a rotation kept does not expire.
+            # A rotation can keep the URL. Adding the current credential last then overwrites the old one's expiry.
             for credential in reversed(vendor.credentials):
                 self.by_url[credential.url_sha256] = (vendor, credential.until)
 

@@ -48,7 +48,7 @@ ENCODING_HEADER = "relay-content-encoding"
 """The stored header that names the encoding of a vendor's body that Relay could not decompress."""
 
 COMPRESSION = re.compile(r"\b(br|compress|deflate|gzip|zstd)\b", re.IGNORECASE)
-"""Finds one of HTTP's compressions in `Content-Encoding`. Some senders put other words there, such as `binary`."""
+"""Matches a compression format in `Content-Encoding`. Some senders put other words there, such as `binary`."""
 
 SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
     SignatureProfile.RELAY: frozenset({"relay-signature", "relay-timestamp"}),
@@ -67,7 +67,7 @@ URL_AUTHORIZATION = "Authorization"
 """The header to which Relay moves the `user:password@` of a URL that was given to the Svix-compatible API."""
 
 PUBLIC_HEADERS = ("content-type", "user-agent")
-"""The custom headers whose purpose is known. Any other can hold a credential."""
+"""The custom headers whose values are usually safe to show. Any other header can hold a credential."""
 
 CREDENTIAL_NAME = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _SCHEME_OR_HEADER = re.compile("basic|bearer|header", re.IGNORECASE)
@@ -76,6 +76,7 @@ _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
 # A valid header value (RFC 9110, 5.5): no control character except tab, and no space or tab at either end.
 # Surrogates have no UTF-8 form.
 _VALUE = re.compile(r"(?![ \t])[^\x00-\x08\n-\x1f\x7f\ud800-\udfff]*(?<![ \t])")
+# The runs of characters that `encode_header_value` and `encode_header_id` percent-encode.
 _NOT_IN_A_VALUE = re.compile(r"[^\t -~]+")
 _NOT_IN_AN_ID = re.compile(r"[^!-~]+")
 
@@ -91,11 +92,11 @@ class InvalidHeaders(ValueError):
 
 def is_reserved(name: str) -> bool:
     """Return whether a header name belongs to Relay, CloudEvents or HTTP itself. Case is ignored."""
-    return _is_fixed(name) or name.lower().startswith("ce-")
+    return _is_forbidden(name) or name.lower().startswith("ce-")
 
 
-def _is_fixed(name: str) -> bool:
-    """Return whether no custom header can have this name."""
+def _is_forbidden(name: str) -> bool:
+    """Return whether a custom header is forbidden to have this name. Unlike `is_reserved`, this allows `ce-*`."""
     lowered = name.lower()
     return lowered in RESERVED or lowered.startswith(RESERVED_PREFIXES)
 
@@ -116,7 +117,7 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
     Names must be tokens (RFC 9110, 5.6.2). Values must be text, with optional inner spaces and tabs. Raises
     `InvalidHeaders` with all errors. Messages never quote values, which are often credentials.
     """
-    reserved = tuple(name for name in headers if _TOKEN.fullmatch(name) and _is_fixed(name))
+    reserved = tuple(name for name in headers if _TOKEN.fullmatch(name) and _is_forbidden(name))
     errors = (*_syntax_errors(headers), *_reserved_errors(reserved), *_size_errors(headers))
     if errors:
         raise InvalidHeaders(errors, reserved)
@@ -157,6 +158,7 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     if errors:
         raise InvalidHeaders(errors, ())
     stored = {name: values[name.lower()] for name in masked}
+    # Restore only the values that `mask_headers` hides. For any other header, the mask is the new literal value.
     restored = {name: value for name, value in stored.items() if is_credential(name, value)}
     return {**requested, **restored}
 

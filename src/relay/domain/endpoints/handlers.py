@@ -1,9 +1,9 @@
 """The delivery rules of a handler, which is an HTTP endpoint whose `source` is a vendor's.
 
-Relay's 200 ends the vendor's own retries. A handler therefore starts with three days of retries after any failure, and
-30 seconds to respond.
+A vendor stops retrying once Relay responds with 200, so Relay must retry in its place. By default, a handler therefore
+gets three days of retries after any failure, and 30 seconds to respond.
 
-These "rules" are the ordinary endpoint options in `FIELDS`. `retry` is either a preset or four "numbers", such as
+The "rules" are the ordinary endpoint options in `FIELDS`. `retry` is either a preset or four "numbers", such as
 `max_attempts` and `window_seconds`. Changing one rule or one number leaves the others as they are. The exception is
 `max_attempts`: unless the user set it, it is recomputed so that it never ends the retries early.
 """
@@ -29,19 +29,20 @@ def rules_of(config: EndpointConfig) -> dict[str, Any]:
 
 
 def lacks_rules(current: Rules) -> bool:
-    """Return whether a handler leaves a rule to the installation, as those of earlier releases do."""
+    """Return whether a handler lacks its own timeout or a complete `retry`, as one from an earlier release does."""
     return current["timeout_seconds"] is None or not is_complete(current["retry"] or {})
 
 
 def policy_for_tests(default: RetryPolicy, own: RetryPolicy) -> RetryPolicy:
     """Return the policy for a test event that is sent to a handler directly.
 
-    It has only the numbers that the user changed in the handler's `own` policy, on top of the installation's `default`.
-    If the user chose a window or a preset, it is the `own` policy.
+    If the user chose a window or a preset, this is the handler's `own` policy. Otherwise it is the installation's
+    `default`, with the numbers that the user changed in `own`.
     """
-    initial = vendor_policy(default, {}).numbers()
-    chosen = {name: value for name, value in own.numbers().items() if value != initial[name]}
-    return own if "window_seconds" in chosen or own.schedule else default.with_overrides(chosen)
+    new_handler_numbers = vendor_policy(default, {}).numbers()
+    chosen = {name: value for name, value in own.numbers().items() if value != new_handler_numbers[name]}
+    chose_window_or_preset = "window_seconds" in chosen or bool(own.schedule)
+    return own if chose_window_or_preset else default.with_overrides(chosen)
 
 
 PLAIN_RULES: Rules = rules_of(EndpointConfig(name="", url=""))
@@ -50,7 +51,10 @@ PLAIN_RULES: Rules = rules_of(EndpointConfig(name="", url=""))
 
 @dataclass(frozen=True, slots=True)
 class HandlerDefaults:
-    """The installation's settings, and the `inherited` defaults of the tenant's organization."""
+    """The defaults from which a handler's rules are computed.
+
+    `inherited` holds the defaults of the tenant's organization. The fields before it are the installation's settings.
+    """
 
     retry: RetryPolicy
     timeout_seconds: float
@@ -63,8 +67,8 @@ class HandlerDefaults:
     def rules(self) -> dict[str, Any]:
         """The rules of a new handler."""
         if self.is_restricted:
-            allowed = {**PLAIN_RULES, "retry_on": RetryOn.ALL, "timeout_seconds": self.timeout_seconds}
-            return {name: self.inherited.get(name, value) for name, value in allowed.items()}
+            fallbacks = {**PLAIN_RULES, "retry_on": RetryOn.ALL, "timeout_seconds": self.timeout_seconds}
+            return {name: self.inherited.get(name, value) for name, value in fallbacks.items()}
         timeout = max(TIMEOUT_SECONDS, self.inherited.get("timeout_seconds", self.timeout_seconds))
         return {
             "retry": vendor_policy(self.retry, {}).numbers(),
@@ -77,8 +81,10 @@ class HandlerDefaults:
         """Return the `current` rules with the `given` ones applied. In `given`, None selects the default."""
         defaults = self.rules
         rules = {name: given.get(name, current[name]) or defaults[name] for name in FIELDS}
-        if (numbers := given.get("retry")) and "preset" not in numbers:
-            rules["retry"] = self._merged(self._as_numbers(current["retry"] or defaults["retry"]), numbers).numbers()
+        given_retry = given.get("retry")
+        if given_retry and "preset" not in given_retry:  # Keep the numbers that are not given.
+            current_policy = self._as_policy(current["retry"] or defaults["retry"])
+            rules["retry"] = self._merged(current_policy, given_retry).numbers()
         return rules
 
     def starting_rules(self, stored: Rules, *, was_handler: bool) -> dict[str, Any]:
@@ -91,8 +97,10 @@ class HandlerDefaults:
         """Return the rules of an endpoint that becomes a handler. It keeps the values that differ from its defaults."""
         ordinary = {**PLAIN_RULES, **self.inherited}
         chosen = {name: current[name] for name in FIELDS if current[name] != ordinary[name]}
-        if (own := chosen.get("retry")) and "preset" not in own and not self.is_restricted:
-            chosen["retry"] = vendor_policy(self.retry, own).numbers()
+        own_retry = chosen.get("retry")
+        if own_retry and "preset" not in own_retry and not self.is_restricted:
+            # The numbers that the endpoint did not set come from the three-day policy.
+            chosen["retry"] = vendor_policy(self.retry, own_retry).numbers()
         return self.override(self.rules, chosen)
 
     def from_older_release(self, current: Rules) -> dict[str, Any]:
@@ -100,16 +108,18 @@ class HandlerDefaults:
 
         If its `retry` opted out of the long retries by setting a short limit, it gains only the timeout.
         """
-        if opts_out(own := current["retry"] or {}):
+        own_retry = current["retry"] or {}
+        if opts_out(own_retry):
             timeout = self.from_plain_endpoint(current)["timeout_seconds"]
-            return {**current, "retry": self.retry.with_overrides(own).numbers(), "timeout_seconds": timeout}
-        return self.from_plain_endpoint(
-            {name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS}
-        )
+            return {**current, "retry": self.retry.with_overrides(own_retry).numbers(), "timeout_seconds": timeout}
+        # None selects a new handler's default for each rule that was never set.
+        chosen = {name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS}
+        return self.from_plain_endpoint(chosen)
 
     def _merged(self, old: RetryPolicy, numbers: Rules) -> RetryPolicy:
         """Apply new numbers to a policy, and recompute `max_attempts` unless the user chose it."""
         new = old.with_overrides(numbers)
+        # An old `max_attempts` that differs from the computed one must have been chosen by the user.
         keeps_attempts = self.is_restricted or "max_attempts" in numbers or old != self._with_default_attempts(old)
         return new if keeps_attempts else self._with_default_attempts(new)
 
@@ -119,11 +129,11 @@ class HandlerDefaults:
         del numbers["max_attempts"]
         return vendor_policy(self.retry, numbers)
 
-    def _as_numbers(self, retry: Rules | None) -> RetryPolicy:
+    def _as_policy(self, retry: Rules | None) -> RetryPolicy:
         """Convert a `retry` option to a policy that can be changed number by number."""
         if self.is_restricted:
             return self.retry.with_overrides(retry or {})
         if retry and "preset" in retry:
-            # Doubling delays need more attempts than a preset's to fill its window.
+            # Doubling delays replace the preset's fixed schedule, and need more attempts to fill the same window.
             return self._with_default_attempts(PRESETS[retry["preset"]])
         return vendor_policy(self.retry, retry or {})

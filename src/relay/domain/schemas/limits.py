@@ -3,9 +3,11 @@
 A schema must not have external references, or reference cycles that would validate the same value forever. It must also
 stay small when all references are expanded. The schema compiler, not this module, checks that each keyword is valid.
 
-A schema's size is its number of keywords and values after references are expanded. Its weight adds the cost of its
-patterns, and decides only where validation runs. For most schemas, validation costs at most the weight times the data
-size; `SchemaCost` lists the exceptions. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
+A schema's size is its number of keywords and values after references are expanded. Its weight is its size plus the
+cost of its patterns. No schema is rejected for its weight, which only decides where validation runs. For most schemas,
+validation costs at most the weight times the data size; `SchemaCost` lists the exceptions.
+
+See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 
 from __future__ import annotations
@@ -74,6 +76,8 @@ class _Resource(NamedTuple):
 
 
 class _Cost(NamedTuple):
+    """The cost of a subschema with its references expanded. `depth` counts the levels of subschemas below it."""
+
     size: int
     weight: int
     depth: int
@@ -120,8 +124,8 @@ _REFERENCES = {
 _DEFAULT_URI = "json-schema://document/"
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
-_LEAF = _Cost(1, 1, 0, is_bounded=True)
-_RECURSIVE = _Cost(1, 1, 0, is_bounded=False)
+_LEAF = _Cost(size=1, weight=1, depth=0, is_bounded=True)
+_RECURSIVE = _Cost(size=1, weight=1, depth=0, is_bounded=False)
 
 
 def analyze_schema(schema: object) -> SchemaCost:
@@ -149,13 +153,13 @@ class _Analysis:
         self._has_static_references = True
         self._costs: dict[int, _Cost] = {}
         # The subschemas that are being weighed. Meeting one of them again means recursion.
-        self._open: set[int] = set()
+        self._in_progress: set[int] = set()
 
     def run(self) -> SchemaCost:
         self._index_subschemas()
         self._reject_cycles()
         for pointer, schema in walk_schema("", self._root):
-            self._weigh(pointer, schema, 0)
+            self._weigh(pointer, schema, depth=0)
         cost = self._costs[id(self._root)]
         return SchemaCost(cost.weight, cost.is_bounded and self._has_static_references)
 
@@ -169,7 +173,7 @@ class _Analysis:
             self._pointers[id(schema)] = pointer
             resource = self._resource_of[id(schema)] = self._enter(pointer, schema, parent)
             for name in _anchor_names(schema, resource.dialect):
-                if resource.anchors.setdefault(name, schema) is not schema:
+                if resource.anchors.setdefault(name, schema) is not schema:  # The anchor is repeated.
                     self._has_static_references = False
             stack += [(child.pointer, child.schema, resource) for child in _children(pointer, schema)]
 
@@ -188,7 +192,7 @@ class _Analysis:
             return parent
         uri = _join(f"{pointer}/$id", parent.uri if parent else _DEFAULT_URI, (identifier or "").partition("#")[0])
         resource = _Resource(schema, uri, dialect, {})
-        # Tools that inline references copy a resource together with its $id.
+        # Tools that inline references copy a resource together with its $id, so an identical copy is allowed.
         if self._resources.setdefault(uri, resource).root != schema:
             raise InvalidSchema(f"{pointer}/$id", "a different schema has the same $id; give each one its own")
         if parent is not None:
@@ -203,7 +207,7 @@ class _Analysis:
                 continue
             visiting = {id(schema)}
             # A depth-first search. Each entry has a schema and an iterator over its unvisited children.
-            path = [(schema, self._in_place(start, schema))]
+            path = [(schema, self._in_place_children(start, schema))]
             while path:
                 current, unvisited = path[-1]
                 child = next(unvisited, None)
@@ -219,12 +223,12 @@ class _Analysis:
                 elif isinstance(child.schema, dict) and id(child.schema) not in done:
                     visiting.add(id(child.schema))
                     location = self._pointers[id(child.schema)]
-                    path.append((child.schema, self._in_place(location, child.schema)))
+                    path.append((child.schema, self._in_place_children(location, child.schema)))
 
-    def _in_place(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-        return (child for child in self._applied(pointer, schema) if child.in_place)
+    def _in_place_children(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
+        return (child for child in self._applied_children(pointer, schema) if child.in_place)
 
-    def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
+    def _applied_children(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
         """Yield the direct subschemas and `$ref` targets that validation uses. Entries of `$defs` are skipped."""
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
         resource = self._resource_of[id(schema)]
@@ -234,6 +238,7 @@ class _Analysis:
                 yield _Child(location, self._resolve(location, schema[keyword], resource), in_place=True)
 
     def _resolve(self, pointer: str, reference: object, source: _Resource) -> object:
+        """Return the subschema that a reference inside `source` points to, or raise `InvalidSchema`."""
         if not isinstance(reference, str):
             raise InvalidSchema(pointer, "a reference must be a string")
         address, _, fragment = reference.partition("#")
@@ -259,7 +264,7 @@ class _Analysis:
         if not isinstance(schema, dict):
             return _LEAF
         known = self._costs.get(id(schema))
-        if known is None and id(schema) in self._open:
+        if known is None and id(schema) in self._in_progress:
             return _RECURSIVE
         if depth + (known.depth if known else 0) > MAX_SCHEMA_DEPTH:
             raise InvalidSchema(
@@ -267,22 +272,24 @@ class _Analysis:
             )
         if known is not None:
             return known
-        self._open.add(id(schema))
+        self._in_progress.add(id(schema))
         pointer = self._pointers[id(schema)]
-        size, own_depth, is_bounded = _own_size(schema), 0, _UNEVALUATED.isdisjoint(schema)
+        size = _own_size(schema)
+        depth_below = 0
+        is_bounded = _UNEVALUATED.isdisjoint(schema)
         weight = size + sum(map(pattern_weight, own_patterns(schema)))
-        for child in self._applied(pointer, schema):
+        for child in self._applied_children(pointer, schema):
             cost = self._weigh(child.pointer, child.schema, depth + 1)
             size += cost.size
             weight += cost.weight
-            own_depth = max(own_depth, cost.depth + 1)
+            depth_below = max(depth_below, cost.depth + 1)
             is_bounded = is_bounded and cost.is_bounded
-        self._open.discard(id(schema))
+        self._in_progress.discard(id(schema))
         if size > MAX_KEYWORDS:
             raise InvalidSchema(
                 pointer, f"the schema has more than {MAX_KEYWORDS:,} keywords after references are expanded"
             )
-        result = self._costs[id(schema)] = _Cost(size, weight, own_depth, is_bounded)
+        result = self._costs[id(schema)] = _Cost(size, weight, depth_below, is_bounded)
         return result
 
 

@@ -1,8 +1,11 @@
 """Decide whether an event contains a search's text.
 
-The text's usual spellings, such as its JSON escapes, are tried first on the stored bytes. That is cheap, and needs no
-well-formed escapes around the match. Otherwise the event is decoded, and both sides are "folded", which normalizes case
-and spacing. The `needles` are the folded forms of the text.
+There are two passes:
+
+1. Search the stored bytes for the text's usual spellings, such as its JSON escapes. This is cheap, and works even if
+   the event has malformed escapes around the match.
+2. Decode the event and "fold" it, which normalizes case and spacing. Search the result for the `needles`, which are the
+   folded forms of the text.
 
 `in_form` means that the payload is a URL-encoded form.
 """
@@ -25,7 +28,7 @@ _MAX_OCCURRENCES = 100
 """How many occurrences to examine in search of one that is not part of a longer word."""
 
 _OVERLAP_BYTES = 16 * 1024
-"""How far a match can reach into the next part of a large payload. The longest text fits with all its escapes."""
+"""A large payload is searched in parts, which overlap by this much. It covers the longest text with all its escapes."""
 
 _OPTIONAL_ESCAPES = (
     "",
@@ -33,7 +36,7 @@ _OPTIONAL_ESCAPES = (
     "<>&='\u2028\u2029",  # Gson
     "<>&+'`\"",  # .NET
 )
-"""The characters that common JSON encoders write as code points although they need not."""
+"""The characters that common JSON encoders write as Unicode escapes, although JSON does not require it."""
 
 MatchField = Literal["event_id", "subject", "payload"]
 
@@ -57,7 +60,7 @@ class SearchText:
         self._spellings = {in_form: _spellings(text, in_form=in_form) for in_form in (False, True)}
 
     def find(self, field: MatchField, data: bytes, start: int = 0, *, in_form: bool = False) -> Match | None:
-        """Find the text in the `INDEXED_BYTES` from `start`. Prefer an occurrence that stands alone."""
+        """Find the text in the `INDEXED_BYTES` from `start`. Prefer an occurrence that is a whole word."""
         part = data[start : start + INDEXED_BYTES + _OVERLAP_BYTES]
         if found := _best_occurrence(part.lower(), self._spellings[in_form]):
             return _excerpt(field, part[: found.at], part[found.at : found.end], part[found.end :], whole=found.whole)
@@ -71,8 +74,8 @@ class SearchText:
 
     def has_folded_words(self, data: bytes, *, in_form: bool = False) -> bool:
         """Return whether the data has all of the text's words, in any case and with any escapes."""
-        wanted = words(tokens(self.needles[-1]))
         # The last needle and the last decoding are the most fully decoded ones.
+        wanted = words(tokens(self.needles[-1]))
         return bool(wanted) and wanted <= words(tokens(fold(decodings(data, in_form=in_form)[-1])))
 
 
@@ -86,8 +89,9 @@ def _spellings(text: str, *, in_form: bool) -> list[bytes]:
     """Return the byte strings that stand for the text, in lowercase."""
     found = [text]
     for only_ascii in (True, False):
+        # Map each character to its JSON form, without the quotes.
         escapes = {ord(character): json.dumps(character, ensure_ascii=only_ascii)[1:-1] for character in set(text)}
-        found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP
+        found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP also escapes slashes.
         for optional in _OPTIONAL_ESCAPES:
             code_points = {code: f"\\u{code:04x}" for code in map(ord, optional)}
             found.append(text.translate(escapes | code_points))

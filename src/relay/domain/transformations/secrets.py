@@ -13,8 +13,8 @@ from relay.domain.egress.masking import mask_tokens
 from relay.domain.transformations.script import Script
 
 # The left side of an assignment or property: `token =`, `token:` or `["token"] =`.
-_NAME = r"""(?<![\w$-])(?P<mark>["']?)(?P<name>[\w$-]+)(?P=mark)\]?\s*[:=](?!=)\s*"""
-# A string literal. An unclosed one ends with its line. Failing there instead would take quadratic time.
+_NAME = r"""(?<![\w$-])(?P<name_quote>["']?)(?P<name>[\w$-]+)(?P=name_quote)\]?\s*[:=](?!=)\s*"""
+# A string literal. An unclosed one matches up to the end of its line, because failing to match takes quadratic time.
 _STRING = r"""(?P<quote>["'`])(?P<text>(?:\\.|[^\\\n])*?)(?:(?P=quote)|\\?(?=\n|\Z))"""
 # A name, a string, or both. A name also matches alone, so that one in quotes is not taken for a value.
 _ASSIGNMENT = re.compile(rf"""(?:{_NAME}|(?=["'`]))(?:{_STRING})?""")
@@ -40,6 +40,6 @@ def _is_secret(name: str, text: str) -> bool:
     text = _PLACEHOLDER.sub("", text).strip()
     if len(text) < _MIN_LENGTH:
         return False
-    # Reading each word as a query finds a credential in a URL or a form, such as `token=...`.
+    # Treat each word as a query string. If masking changes it, it holds a credential, such as `token=...` in a URL.
     queries = [f"?{word}" for word in text.split()]
     return is_credential(name, text) or any(mask_tokens(query) != query for query in queries)

@@ -4,6 +4,8 @@ A handshake is a request with which a vendor tests the URL, often with a challen
 
 An authentic event is never rejected for its content. Its type is made valid, or is `unknown`. If nothing identifies
 the event, it gets no idempotency key, because a duplicate does less harm than a lost event.
+
+A place is the part of a request from which a value is read, such as a header or a field of the body.
 """
 
 from __future__ import annotations
@@ -38,7 +40,7 @@ UNKNOWN_TYPE = "unknown"
 MAX_FORWARDED_VALUE_LENGTH = 512
 """A longer header is dropped, because a truncated one could name another account."""
 
-# Dots after a slash could form a relative path.
+# Matches the characters that an event type cannot have, and dots after a slash, which could form a relative path.
 _NOT_IN_A_TYPE = re.compile(r"[^A-Za-z0-9_/:.-]+|(?<=/)\.+")
 # An ID that can be an idempotency key as it is. The prefix "sha256:" is reserved for hashes.
 _USABLE_AS_KEY = re.compile(rf"(?!sha256:)[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
@@ -55,7 +57,10 @@ class _Verified(NamedTuple):
 def receive(
     options: VendorOptions, secrets: Sequence[Secret], verify_token: str | None, request: VendorRequest, now: float
 ) -> Outcome:
-    """Verify and read a request. `secrets` are the active ones, newest first, and `now` is in Unix seconds."""
+    """Verify and read a request. `secrets` are the active ones, newest first, and `now` is in Unix seconds.
+
+    Some providers' handshakes use `verify_token` instead of the secret.
+    """
     provider = options.provider
     if provider.unsigned_handshake:
         newest = secrets[0].expose() if secrets else None
@@ -67,8 +72,9 @@ def receive(
     if request.method != "POST":
         return probe(request) or Rejection.METHOD_NOT_ALLOWED
     if provider.needs_secret:
-        parts = [Secret(text) for secret in secrets for text in provider.secret_parts(secret.expose())]
-        verified = _authenticate_either_body(options.schemes, parts, request, now)
+        # One saved secret can be a list of several.
+        single_secrets = [Secret(text) for secret in secrets for text in provider.secret_parts(secret.expose())]
+        verified = _authenticate_either_body(options.schemes, single_secrets, request, now)
         if isinstance(verified, Rejection):
             return verified
         if provider.signed_handshake and (outcome := provider.signed_handshake(request, verified.secret)):
@@ -76,14 +82,15 @@ def receive(
         original = capture(options, verified.request, verified.scheme, verified.secret, secrets, now)
     else:
         original = capture_unsigned(options, request)
+    # `original` has the parts of the request that Relay needs to sign it again for a handler.
     event = replace(read_event(options, request), original=original)
-    # Nothing shows whether a challenge among other content is a handshake or an event, so it is treated as both.
+    # A request with both a challenge and other content could be a handshake or an event, so it is treated as both.
     echo = options.challenge and echo_challenge(request, options.challenge)
     return replace(event, reply=echo) if isinstance(echo, Reply) else event
 
 
 def read_subject(options: VendorOptions, request: VendorRequest) -> str | None:
-    """Return the valid subject that is nearest to the request's value, if it has one. The request can be unverified."""
+    """Return the request's subject, adjusted to be valid, or None if it has none. The request can be unverified."""
     place = options.subject_from
     return (nearest_subject(read_value(request, place)) or None) if place else None
 
@@ -125,15 +132,15 @@ def _authenticate_either_body(
 
 def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
     query = _read_query(request)
-    forwarded = _read_forwarded(options, request) + (((QUERY_HEADER, query),) if query else ())
-    if request.is_encoded:
-        forwarded += (
-            (ENCODING_HEADER, encode_header_value(request.header("content-encoding")[:64].decode("latin-1").strip())),
-        )
+    query_headers = ((QUERY_HEADER, query),) if query else ()
+    forwarded = _read_forwarded(options, request) + query_headers
+    if request.is_encoded:  # Relay could not decompress the body.
+        encoding = request.header("content-encoding")[:64].decode("latin-1").strip()
+        forwarded += ((ENCODING_HEADER, encode_header_value(encoding)),)
     elif is_form(request):
         forwarded += (FORM_HEADER,)
     key, hook = read_key(options, request), _read_hook(options, request)
-    place = options.ordering_key_from
+    ordering_place = options.ordering_key_from
     return VendorEvent(
         _read_type(options, request),
         key,
@@ -141,19 +148,20 @@ def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
         request.body,
         hook,
         subject=read_subject(options, request),
-        ordering_key=nearest_ordering_key(read_value(request, place)) if place else None,
+        ordering_key=nearest_ordering_key(read_value(request, ordering_place)) if ordering_place else None,
         tokens=read_tokens(options, request),
     )
 
 
 def _read_query(request: VendorRequest) -> str:
     """Return the whole query as it was sent. Only bytes that are invalid in a URL are escaped."""
-    return quote(request.url.partition("?")[2], punctuation, "latin-1", "backslashreplace")
+    return quote(request.url.partition("?")[2], safe=punctuation, encoding="latin-1", errors="backslashreplace")
 
 
 def _read_type(options: VendorOptions, request: VendorRequest) -> str:
-    for entry in options.types:
-        parts = [part if isinstance(part, str) else normalize_type(request.read(part)) for part in entry]
+    """Build the type from the first template whose parts all have a value. A part is a literal word or a place."""
+    for template in options.types:
+        parts = [part if isinstance(part, str) else normalize_type(request.read(part)) for part in template]
         if all(parts):
             return ".".join([options.type_prefix, *parts])[:MAX_EVENT_TYPE_LENGTH]
     return f"{options.type_prefix}.{UNKNOWN_TYPE}"
@@ -171,7 +179,7 @@ def read_key(options: VendorOptions, request: VendorRequest) -> str | None:
             return text
         if text.strip():
             return f"sha256:id:{hashlib.sha256(text.encode()).hexdigest()}"
-    # The query is not signed, so it must not turn a repeated request into a new event.
+    # Hash only the body. The query is not signed, so it must not turn a repeated request into a new event.
     return f"sha256:body:{hashlib.sha256(request.body).hexdigest()}" if options.provider.has_unique_bodies else None
 
 

@@ -1,7 +1,7 @@
 """List the spellings of a URL that Twilio may have signed.
 
 Twilio signs the URL as it was configured, and can then escape or reorder its query. Its products also differ in
-whether they sign the port. Every spelling has the parameters of the request.
+whether they sign the port. All spellings have the same parameters and values as the request.
 """
 
 from __future__ import annotations
@@ -14,35 +14,39 @@ from urllib.parse import quote, unquote, unquote_to_bytes
 MAX_RESPELLED_QUERY_BYTES = 2_048
 
 _ORIGIN = re.compile(r"(https?)://([^/]*?)(:\d+)?(?=/)")
-# The characters that an encoder may leave alone. Unescaping `&` or `%` would change the parameters.
+# The characters that three kinds of encoder leave unescaped, from the most lenient to the strictest. `&` and `%` are
+# never among them, because unescaping those would change the parameters.
 _UNESCAPED = ("!$'()*+,/:;=?@[]{|}", "!'()*", "")
 
 
 def spellings(url: str) -> Iterator[bytes]:
     """Yield the likeliest spellings first. There can be very many, so the caller must stop early."""
-    base, mark, query = url.partition("?")
+    base, question_mark, query = url.partition("?")
     bases = _with_and_without_port(base)
     for spelled_query in chain([query], _other_queries(query)):
-        for start in bases:
-            yield f"{start}{mark}{spelled_query}".encode()
+        for spelled_base in bases:
+            yield f"{spelled_base}{question_mark}{spelled_query}".encode()
 
 
 def _other_queries(query: str) -> Iterator[str]:
     """Yield the query with other escaping, then in other orders, and then with the escaping mixed between fields."""
     if not 0 < len(query) <= MAX_RESPELLED_QUERY_BYTES:
         return
+    # An escaping is a tuple of the query's "name=value" fields, all written in one style.
     sent = tuple(query.split("&"))
     escaped = [tuple(_escape(field, safe) for field in sent) for safe in _UNESCAPED]
     with_plus = [tuple(field.replace("%20", "+") for field in fields) for fields in escaped]
-    escapings = dict.fromkeys([sent, *escaped, *with_plus, tuple(map(_unescape, escaped[0]))])
-    # The order of a repeated parameter's values has a meaning, so they move together.
-    positions: dict[str, list[int]] = {}
-    for index, field in enumerate(escaped[-1]):
-        positions.setdefault(field.partition("=")[0], []).append(index)
-    orders = chain([sorted(positions), reversed(positions)], permutations(positions))
+    most_lenient, strictest = escaped[0], escaped[-1]
+    unescaped = tuple(map(_unescape, most_lenient))
+    escapings = dict.fromkeys([sent, *escaped, *with_plus, unescaped])  # The dict removes duplicates.
+    # Group the fields' indexes by name. A repeated parameter's values move together, because their order has a meaning.
+    indexes_by_name: dict[str, list[int]] = {}
+    for index, field in enumerate(strictest):
+        indexes_by_name.setdefault(field.partition("=")[0], []).append(index)
+    name_orders = chain([sorted(indexes_by_name), reversed(indexes_by_name)], permutations(indexes_by_name))
     yield from map("&".join, escapings)
-    for names in orders:
-        indexes = [index for name in names for index in positions[name]]
+    for names in name_orders:
+        indexes = [index for name in names for index in indexes_by_name[name]]
         for fields in escapings:
             yield "&".join([fields[index] for index in indexes])
     # An application may have escaped only some of the values.
@@ -58,6 +62,7 @@ def _escape(field: str, safe: str) -> str:
 
 def _unescape(field: str) -> str:
     """Restore spaces and non-ASCII text, but keep the escapes of `%`, `&` and `=`."""
+    # Escaping those three a second time makes them survive `unquote`.
     return unquote(re.sub("%(25|26|3D)", r"%25\1", field))
 
 
