@@ -29,7 +29,7 @@ class Expirer:
     queue: Queue
     destinations: Destinations
     caught_up: asyncio.Event
-    """Set once every delivery that expired before the first step has been handled."""
+    """Set once the deliveries that were already expired at startup are handled. The claim loop waits for this."""
     emit: Listener
 
     async def step(self) -> Round:
@@ -44,8 +44,8 @@ class Expirer:
         has_more = max(checked.count, expired) >= BATCH
         if not has_more:
             self.caught_up.set()
-        leases = await self._expire_leases()
-        return Round(checked.count + expired, has_more=has_more or leases >= BATCH)
+        expired_leases = await self._expire_leases()
+        return Round(checked.count + expired, has_more=has_more or expired_leases >= BATCH)
 
     async def _expire_leases(self) -> int:
         """Record a failed attempt for a batch of expired pull leases, and return their number."""
@@ -58,7 +58,8 @@ class Expirer:
             _, policy = policies[delivery.endpoint_id]
             attempts.append(expired_attempt(delivery, policy))
         recorded = await self.queue.record(attempts, may_postpone=True)
-        # A write is postponed if its endpoint is locked. A later step finds those leases again, so skip them here.
+        # A write is postponed if its endpoint is locked, and a later step finds that lease again. Passing it as lost
+        # keeps it from being reported as a dead letter now.
         unrecorded = recorded.lost | recorded.postponed
         for event in dead_lettered(leased, attempts, replace(recorded, lost=unrecorded)):
             self.emit(event)

@@ -41,7 +41,9 @@ class PartitionMaintainer:
         dropped = await self._unless_busy(self._drop_expired())
         overdue = await self.retention.overdue(self.windows)
         self.emit(RetentionMeasured(overdue.events + overdue.unswept, overdue.attempts, overdue.payloads))
-        return Round(is_held_up=True) if created is None or dropped is None else Round(created + dropped)
+        if created is None or dropped is None:
+            return Round(is_held_up=True)
+        return Round(handled=created + dropped)
 
     async def _drop_expired(self) -> int:
         count = 0

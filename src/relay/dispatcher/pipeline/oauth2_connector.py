@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from relay.dispatcher.pipeline.token_cache import TokenCache
+from relay.domain.auth.secret import Secret
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.transports.connector import Network
 
@@ -31,22 +32,29 @@ class OAuth2Connector:
         """Do nothing, because the token outlives the connector."""
 
     async def _send_with_token(self, request: OutboundRequest, deadline: float) -> SendResult:
-        """Send a request. A 401 is final only if the receiver also rejects a fresh replacement for the token."""
+        """Send a request. After a 401, send it again with another token.
+
+        A token is fresh if this process fetched it while this attempt waited. A 401 is final only if an earlier token
+        was rejected and its replacement is fresh. If the tokens run out before that, the delivery is retried later.
+        """
         tokens, network = self._tokens, self._network
         headers = [header for header in request.headers if header[0].lower() != "authorization"]
-        rejected, result = None, SendResult()
+        rejected_token: Secret | None = None
+        result = SendResult()
         for _ in range(MAX_TOKENS_PER_ATTEMPT):
             token = await tokens.get(request, network, deadline=deadline)
-            if isinstance(token, SendResult):
+            if isinstance(token, SendResult):  # No token could be obtained.
                 return token
-            if token.value == rejected and not token.is_fresh:  # Some servers issue the same token again.
+            # Do not repeat a rejected token unless it is fresh. Some servers issue the same token again.
+            if token.value == rejected_token and not token.is_fresh:
                 break
-            authorized = (*headers, ("Authorization", f"Bearer {token.value.expose()}"))
+            headers_with_token = (*headers, ("Authorization", f"Bearer {token.value.expose()}"))
             result = await network.request(
-                replace(request, headers=authorized, timeout_seconds=deadline - network.clock())
+                replace(request, headers=headers_with_token, timeout_seconds=deadline - network.clock())
             )
-            if result.status_code != UNAUTHORIZED or (rejected is not None and token.is_fresh):
+            is_fresh_replacement = rejected_token is not None and token.is_fresh
+            if result.status_code != UNAUTHORIZED or is_fresh_replacement:
                 return result
-            rejected = token.value
-            tokens.reject(rejected, network.clock())
+            rejected_token = token.value
+            tokens.reject(rejected_token, network.clock())
         return tokens.retry_later(result, network.clock())

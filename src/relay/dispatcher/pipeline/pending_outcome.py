@@ -43,17 +43,18 @@ class PendingOutcome:
     endpoint: CachedEndpoint
     event_id: str
     event_type: str
-    # The durations of the claim query, of the wait between the claim and the send, and of the send.
-    claim_seconds: float
-    gate_seconds: float
+    claim_seconds: float  # The duration of the claim query.
+    gate_seconds: float  # The wait between the claim and the send.
     send_seconds: float
     accepted_at: float
     finished_at: float
     # The headers that were stored with the event.
     forwarded: tuple[tuple[str, str], ...]
+    # The random bytes for the request's trace IDs. They are empty if no request was sent.
     trace_entropy: bytes
-    # The consecutive earlier tries that failed inside Relay, and how many of them may have reached the endpoint.
+    # The number of consecutive earlier tries that failed inside Relay.
     internal_failures: int
+    # How many of those tries may have reached the endpoint.
     cut_short_tries: int
 
     @property
@@ -94,7 +95,10 @@ def build_outcome(
 ) -> PendingOutcome:
     claimed, endpoint = delivery.claimed, delivery.endpoint
     transition, delay_seconds, dead_reason = _transition(decision)
-    is_plain_success = transition is DeliveryTransition.ACK and not decision.control and delivery.started_at is not None
+    was_sent = delivery.started_at is not None
+    is_plain_success = transition is DeliveryTransition.ACK and not decision.control and was_sent
+    # A free attempt does not count toward the retry policy.
+    is_free = claimed.is_free or (isinstance(decision.verdict, Retry) and decision.verdict.is_free)
     # Keyword arguments would make this call four times slower, and it runs for every delivery.
     record = AttemptRecord(
         claimed.id,
@@ -116,19 +120,22 @@ def build_outcome(
         endpoint.prepared.display_url,
         decision.endpoint_feedback,
         response_headers.to_text(result.header_lines) if result.header_lines else None,
-        claimed.is_free or (isinstance(decision.verdict, Retry) and decision.verdict.is_free),
+        is_free,
     )
+    # `claimed.claimed_at` is the database's time, and `delivery.claimed_at` is a monotonic time in this process.
     age_at_claim = (claimed.claimed_at - (claimed.scheduled_for or claimed.received_at)).total_seconds()
+    accepted_at = delivery.claimed_at - age_at_claim
+    claim_seconds = delivery.claimed_at - delivery.requested_at
     return PendingOutcome(
         record,
         decision,
         endpoint,
         claimed.event_id,
         claimed.type,
-        delivery.claimed_at - delivery.requested_at,
+        claim_seconds,
         wait_ms / 1000,
         result.phases.total_ms / 1000,
-        delivery.claimed_at - age_at_claim,
+        accepted_at,
         finished_at,
         claimed.forwarded,
         delivery.trace_entropy,
@@ -138,6 +145,7 @@ def build_outcome(
 
 
 def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReason | None]:
+    """Return the delivery's transition, the seconds until its retry, and the reason if it becomes a dead letter."""
     match decision.verdict:
         case Acked():
             return DeliveryTransition.ACK, 0.0, None

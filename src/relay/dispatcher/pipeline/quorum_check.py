@@ -8,6 +8,8 @@ be delivered while replicas are down.
 
 PostgreSQL can reuse transaction ids after a failover or a crash. Ids are therefore compared only if they have the same
 `numbering`, which identifies the timeline and the session in which they were read.
+
+A replication status has a WAL position (`lsn`) and a snapshot of the transactions committed up to there (`horizon`).
 """
 
 from __future__ import annotations
@@ -56,6 +58,7 @@ class QuorumCheck:
         """
         if self._quorum == 1:
             return claim.deliveries
+        # The event's age in seconds, for each delivery that no earlier check covers.
         unconfirmed_ages: dict[UUID, float] = {}
         for delivery, written_by, age in zip(claim.deliveries, claim.written_by, claim.event_ages, strict=True):
             if not self._confirmed.covers(claim.numbering, claim.before_xid, written_by):
@@ -63,14 +66,14 @@ class QuorumCheck:
         if not unconfirmed_ages:
             return claim.deliveries
         is_new_server = self._confirmed.numbering != claim.numbering
-        # A server promoted in the meantime confirms its own journal, not the old primary's.
         has_quorum = await self._wait_for_quorum()
-        confirmed = has_quorum and self._confirmed.numbering == claim.numbering
+        # A server promoted in the meantime confirms its own journal, not the old primary's.
+        is_confirmed = has_quorum and self._confirmed.numbering == claim.numbering
         withheld = set(unconfirmed_ages)
-        if confirmed:
-            # The gateway cancels events that are not replicated in time. If the confirmation came late enough for that
-            # to have happened, verify that this process still holds the lease.
-            # After a change of server, the event ages may come from another clock, so recheck every lease.
+        if is_confirmed:
+            # The gateway cancels an event that is not replicated within `VOID_AFTER_SECONDS`. The delivery of an event
+            # of that age therefore stays withheld unless this process still holds its lease. After a change of server,
+            # the ages may come from another clock, so the lease of every withheld delivery is checked.
             if not is_new_server:
                 elapsed = self._runtime.monotonic() - requested_at
                 withheld = {
@@ -87,7 +90,7 @@ class QuorumCheck:
         # events are replicated allows them to be sent even then.
         if self._quorum > 1:
             status = await self._queue.replication_status()
-            if self._confirms(status, status):
+            if self._confirms(status, target=status):
                 self._mark_confirmed(status)
 
     async def _wait_for_quorum(self) -> bool:
@@ -96,27 +99,30 @@ class QuorumCheck:
         Return without waiting if an earlier wait timed out and the replicas have still not caught up.
         """
         started = self._runtime.monotonic()
-        deadline = started + self._timeout if self._unconfirmed is None else started
+        deadline = started + self._timeout
         if self._unconfirmed is not None:
             status = await self._queue.replication_status(self._unconfirmed.lsn)
             if self._confirms(status, self._unconfirmed):
                 self._mark_confirmed(self._unconfirmed)
-                deadline = started + self._timeout
-        first = status = await self._queue.replication_status()
+            else:
+                deadline = started  # Check once, without waiting.
+        # The replicas must reach the position that the primary has now.
+        target = await self._queue.replication_status()
+        status = target
         pause = MIN_PAUSE_SECONDS
-        while not self._confirms(status, first):
+        while not self._confirms(status, target):
             if self._runtime.monotonic() >= deadline:
-                self._mark_quorum_lost(first, status)
+                self._mark_quorum_lost(target, status)
                 return False
             await self._runtime.sleep(pause)
             pause = min(2 * pause, MAX_PAUSE_SECONDS)
-            status = await self._queue.replication_status(first.lsn)
-        self._mark_confirmed(first)
+            status = await self._queue.replication_status(target.lsn)
+        self._mark_confirmed(target)
         return True
 
-    def _confirms(self, status: ReplicationStatus, first: ReplicationStatus) -> bool:
-        """Return whether `status` shows enough replicas caught up, with no failover since `first` was read."""
-        return status.confirms(self._quorum) and status.horizon.numbering == first.horizon.numbering
+    def _confirms(self, status: ReplicationStatus, target: ReplicationStatus) -> bool:
+        """Return whether `status` shows enough replicas caught up, with no failover since `target` was read."""
+        return status.confirms(self._quorum) and status.horizon.numbering == target.horizon.numbering
 
     def _mark_confirmed(self, confirmed: ReplicationStatus) -> None:
         self._confirmed = confirmed.horizon
@@ -125,10 +131,10 @@ class QuorumCheck:
             self._emit(QuorumRegained(self._runtime.monotonic() - self._missing_since))
             self._missing_since = None
 
-    def _mark_quorum_lost(self, first: ReplicationStatus, last: ReplicationStatus) -> None:
+    def _mark_quorum_lost(self, target: ReplicationStatus, latest: ReplicationStatus) -> None:
         # Keep the oldest unconfirmed position on the current server, because it will be confirmed first.
-        if self._unconfirmed is None or self._unconfirmed.horizon.numbering != first.horizon.numbering:
-            self._unconfirmed = first
+        if self._unconfirmed is None or self._unconfirmed.horizon.numbering != target.horizon.numbering:
+            self._unconfirmed = target
         if self._missing_since is None:
             self._missing_since = self._runtime.monotonic()
-            self._emit(QuorumLost(last.describe_missing(self._quorum)))
+            self._emit(QuorumLost(latest.describe_missing(self._quorum)))

@@ -20,7 +20,7 @@ class Wakeup:
         self._monotonic = monotonic
         self._forward_to = forward_to
         self._notified = False
-        self.scheduled_at = math.inf
+        self.scheduled_at = math.inf  # The monotonic time of the earliest scheduled wakeup, if there is one.
         self._waiter: asyncio.Future[None] | None = None
 
     def notify(self) -> None:
@@ -47,8 +47,9 @@ class Wakeup:
 
     def take(self) -> bool:
         """Return whether a wait would end immediately, and reset."""
-        is_set, self._notified = self._notified, False
-        return self._take_scheduled() or is_set
+        was_notified = self._notified
+        self._notified = False
+        return self._take_scheduled() or was_notified
 
     async def wait(self, timeout: float) -> None:
         """Wait for a notification, the scheduled time, or `timeout` seconds. Only one task may wait at a time."""
@@ -65,6 +66,7 @@ class Wakeup:
         self._take_scheduled()
 
     def _take_scheduled(self) -> bool:
+        """Return whether the scheduled wakeup is due, and clear it if so."""
         is_due = self.scheduled_at <= self._monotonic()
         if is_due:
             self.scheduled_at = math.inf

@@ -23,7 +23,7 @@ from relay.store.journal import payload_memory
 
 
 class FeedEntry(NamedTuple):
-    """The facts that decide whether a reader gets an event."""
+    """An event's metadata, from which a reader decides whether to load the event."""
 
     number: int
     receipt_id: UUID
@@ -64,12 +64,16 @@ class JournalFeed:
         return head
 
     async def passed_among(self, positions: Collection[JournalPosition]) -> list[JournalPosition]:
-        """Return the positions that are no longer the last in their partition."""
+        """Return those of the positions that a later event has passed, so that they are no longer a head."""
         heads = set(await self._database.fetch("feed_heads", into=JournalPosition))
         return [position for position in positions if position not in heads]
 
     async def skip_gap(self, after: int, head: JournalPosition) -> int:
-        """Return the last number before the next stored event, or the head's number if no event follows `after`."""
+        """Skip the missing numbers that follow `after`. Pruning and restores leave such gaps.
+
+        Return the number just before the next stored event, but at most the head's number.
+        """
+        # There is at most one row, and it can be from a later partition.
         for partition, number in await self._database.fetch("feed_next", head.partition, after):
             if partition == head.partition:
                 return min(int(number) - 1, head.number)

@@ -30,6 +30,7 @@ async def read_events(
     days = [ids.day_of(receipt) for receipt in receipts]
     rows = await on(connection).fetch("read_filter_inputs", tenant, list(receipts), days, MAX_BYTES)
     events = {row["receipt_id"]: _filter_input(row) for row in rows}
+    # `found` counts the events before the size limit is applied. `ordinal` is a position in `receipts`, from 1.
     is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
     if not is_cut_short:
         return events, ()

@@ -32,6 +32,7 @@ from relay.store.db.database import Database
 MAX_STRAYS = 1_000
 """Maximum number of misplaced journal rows to report per partition or day."""
 
+# These violations name a delivery's id instead of a receipt's.
 _DELIVERY_VIOLATIONS = {
     ViolationKind.DELIVERY_WITHOUT_RECEIPT,
     ViolationKind.MISPLACED_DELIVERY,
@@ -48,7 +49,7 @@ class JournalExtent:
     """The size of the journal at one point in time.
 
     `next_numbers` maps each partition to the next position that it will assign. `last_id` is the highest id, or None if
-    the journal is empty. `positions` counts the assigned positions that have not been pruned.
+    the journal is empty. `positions` counts the assigned positions that were neither pruned nor skipped.
     """
 
     next_numbers: dict[int, int]

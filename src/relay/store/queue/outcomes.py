@@ -24,7 +24,7 @@ from relay.store.db.calls import Connection
 from relay.store.db.database import Database
 
 MIN_SPLIT = 50
-"""The number of plain successes at which a mixed batch is worth two transactions."""
+"""A batch with at least this many plain successes is split, so that the cheap statement can record them."""
 
 _OUTCOMES = {outcome.value: outcome for outcome in ReceiptOutcome}
 
@@ -46,6 +46,7 @@ class RecordResult:
     Attributes:
         lost: The (delivery id, lease token) pairs whose lease was no longer held.
         closed: The outcome of each receipt that the batch closed.
+        breakers: The circuit breakers that changed state.
         acked_concurrently: The (delivery id, lease token) pairs that an explicit ack had already completed.
         blocked: Endpoints that were disabled, blocked by a circuit breaker, or paused after a 429. A 429 pauses all
             endpoints that use the same credential.
@@ -76,26 +77,31 @@ async def record_outcomes(
         async with database.connection() as connection:
             recorded, closed = await _record_successes(connection, plain)
         if len(recorded) == len(attempts):
-            return RecordResult(frozenset(), closed)
+            return RecordResult(lost=frozenset(), closed=closed)
         done = {id(attempt) for attempt in recorded}
         attempts = [attempt for attempt in attempts if id(attempt) not in done]
-    result = await _record_unlocked(database, attempts, policy, may_postpone=may_postpone)
+    result = await _record_or_postpone(database, attempts, policy, may_postpone=may_postpone)
     return replace(result, closed={**closed, **result.closed})
 
 
-async def _record_unlocked(
+async def _record_or_postpone(
     database: Database, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None, *, may_postpone: bool
 ) -> RecordResult:
-    """Record the attempts whose endpoints no apply has locked, and postpone or wait for the others."""
+    """Record attempts with the general statement.
+
+    If an apply has locked some of their endpoints, wait for it. With `may_postpone`, record only the other endpoints'
+    attempts instead, and return the rest as postponed.
+    """
     async with database.connection() as connection:
-        if result := await _record_any(connection, attempts, policy, may_postpone=may_postpone):
+        if result := await _record_all_or_none(connection, attempts, policy, may_postpone=may_postpone):
             return result
+        # Nothing was recorded, because an endpoint is locked. Try once more without the locked endpoints.
         endpoints = [attempt.endpoint_id for attempt in attempts]
         locked = set(await connection.fetchval(statements.text("locked_by_apply"), endpoints))
         unlocked = [attempt for attempt in attempts if attempt.endpoint_id not in locked]
-        result = await _record_any(connection, unlocked, policy, may_postpone=True) if unlocked else None
+        result = await _record_all_or_none(connection, unlocked, policy, may_postpone=True) if unlocked else None
     if result is None:
-        result = RecordResult(frozenset(), {})
+        result = RecordResult(lost=frozenset(), closed={})
         postponed = list(attempts)
     else:
         postponed = [attempt for attempt in attempts if attempt.endpoint_id in locked]
@@ -152,12 +158,12 @@ async def _record_successes(
         )
     )
     ordinals, receipts, outcomes = [array or () for array in row]  # An aggregate of no rows is null.
-    recorded = [attempts[ordinal - 1] for ordinal in ordinals]
+    recorded = [attempts[ordinal - 1] for ordinal in ordinals]  # SQL counts from 1.
     closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts, outcomes, strict=True)}
     return recorded, closed
 
 
-async def _record_any(
+async def _record_all_or_none(
     connection: Connection, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None, *, may_postpone: bool
 ) -> RecordResult | None:
     """Record all of the attempts, or return None to postpone them because of an apply."""
@@ -226,6 +232,7 @@ def _policy_row(policy: BreakerPolicy | None) -> dict[str, object]:
 
 
 def _leases(attempts: Sequence[AttemptRecord], ordinals: Sequence[int]) -> frozenset[tuple[UUID, UUID]]:
+    """Return the (delivery id, lease token) pairs of the attempts at these positions, which SQL counts from 1."""
     return frozenset((attempts[ordinal - 1].delivery_id, attempts[ordinal - 1].lease_token) for ordinal in ordinals)
 
 

@@ -3,8 +3,8 @@
 A recovery searches its tenants for endpoints that need it, adds a task for each, and is done when no task is left.
 Tasks are jobs of their own, so tenants take turns and a stuck one holds up no other.
 
-The search pauses while a full batch of tasks is at work. An ordered endpoint sends nothing while its task runs, so a
-large recovery would otherwise stop such endpoints for long. It would also crowd out small recoveries.
+The search pauses while a full batch of tenants has tasks. Without that pause, a large recovery would crowd out small
+ones. It would also stop ordered endpoints for a long time, because they send nothing while their tasks run.
 """
 
 from __future__ import annotations
@@ -37,34 +37,37 @@ class RecoverySteps(JobSteps):
         after = job["search_after"]  # The last tenant searched. It is empty at first, and None at the end.
         found = 0
         wait = self._limits.poll_seconds
-        if after is not None and not await on(connection).fetch_value(
-            "has_enough_tasks", job["id"], self._limits.tenants
-        ):
-            after, found = await self._search(connection, job)
-            wait = 0.0
+        if after is not None:
+            has_enough_tasks = await on(connection).fetch_value("has_enough_tasks", job["id"], self._limits.tenants)
+            if not has_enough_tasks:
+                after, found = await self._search(connection, job)
+                wait = 0.0
         await on(connection).execute("advance_recovery", job["id"], after, wait)
         return StepResult(found)
 
     async def _search(self, connection: Connection, job: asyncpg.Record) -> tuple[str | None, int]:
         """Add the next tenants' tasks. Return the last tenant, or None at the end, and the number of tasks."""
-        scope, size = (job["tenant"], job["scope"]), self._limits.tenants
-        rows = await on(connection).fetch("tenants_to_recover", *scope, job["search_after"], size)
+        tenant, scope = job["tenant"], job["scope"]
+        batch_size = self._limits.tenants
+        rows = await on(connection).fetch("tenants_to_recover", tenant, scope, job["search_after"], batch_size)
         tenants = [row["id"] for row in rows]
         counts = RecoveryCounts(searched=len(tenants))
-        if not job["search_after"]:
-            counts.tenants = await on(connection).fetch_value("count_tenants_to_recover", *scope)
+        if not job["search_after"]:  # The first step also records the total number of tenants.
+            counts.tenants = await on(connection).fetch_value("count_tenants_to_recover", tenant, scope)
         counts.found = await on(connection).fetch_value(
             "add_recovery_tasks", job["id"], tenants, job["endpoint_id"], job["since"]
         )
         await _add_counts(connection, job["id"], counts)
-        return tenants[-1] if len(tenants) == size else None, counts.found
+        last_tenant = tenants[-1] if len(tenants) == batch_size else None
+        return last_tenant, counts.found
 
 
 class RecoveryTaskSteps(JobSteps):
     """Advances the recovery of one endpoint."""
 
     kind = RECOVERY_TASKS
-    required_reserve = CHANGE_SHARE  # The dead letters to recover may be what fills the disk.
+    # A task may use part of the disk's reserve, because the dead letters to recover may have filled the disk.
+    required_reserve = CHANGE_SHARE
 
     def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
         super().__init__(database)

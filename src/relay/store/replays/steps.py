@@ -1,13 +1,14 @@
-"""Carry out replays in short steps.
+"""Carry out replays in short steps. A replay is a job that resends the events of a period to one endpoint.
 
-A replay first copies the receipts of its period to a list, because an index can find them only by receipt ID. A dry run
-needs no list. A replay of failures reads only the events that its endpoint has not acknowledged.
+A replay first copies its period's receipts to a work list, because an index can find them only by receipt ID. It then
+works through that list. A dry run needs no list. A replay of failures reads only the events that its endpoint has not
+acknowledged.
 
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
 crash neither skips nor repeats an event.
 
-With `as_listed`, a replay resends the deliveries that are shown as failed, whatever the endpoint now subscribes to. If
-one of them is being sent, it stays on the list until that attempt ends.
+The option `as_listed` is unrelated to the work list. With it, a replay resends the deliveries that users see as failed,
+whatever the endpoint now subscribes to. One that is being sent stays on the work list until that attempt ends.
 """
 
 from __future__ import annotations
@@ -30,10 +31,10 @@ from relay.store.replays.jobs import read_replay
 from relay.store.replays.sender import EventSender, endpoint_rule
 
 PAGE_SIZE = 500
-"""Maximum number of receipts per step. A replay waits while a page of its endpoint's re-driven deliveries is unsent."""
+"""Maximum number of receipts per step. A replay waits while its endpoint has a full page of pending resends."""
 
 LISTED_PAGES = 10
-"""Number of pages that one step adds to a list, or deletes from the list of a canceled replay."""
+"""Number of pages that one step adds to a work list, or deletes from the work list of a canceled replay."""
 
 BACKLOG_WAIT_SECONDS = 0.25
 INACTIVE_WAIT_SECONDS = 2.0
@@ -43,7 +44,8 @@ INACTIVE_WAIT_SECONDS = 2.0
 class _Progress:
     """The progress of one step. `counted` is the number of deliveries that it queued, or would have in a dry run.
 
-    `reached` is the replay's cursor, and `expired` counts the events whose payloads are gone.
+    `reached` is the replay's cursor, and `expired` counts the events whose payloads are gone. `wait_seconds` is the
+    delay before the next step.
     """
 
     status: ReplayStatus
@@ -64,7 +66,7 @@ class _Examined:
     postponed: Sequence[UUID]
 
 
-def _candidates(replay: Replay, after: UUID) -> dict[str, Any]:
+def _candidate_arguments(replay: Replay, after: UUID) -> dict[str, Any]:
     """Return the arguments of fragments/replay_candidates.sql."""
     endpoint = replay.endpoint_id if replay.spec.mode is ReplayMode.FAILED else None
     return {"tenant": replay.tenant, "undelivered_to": endpoint, "after": after, "last": replay.last_receipt}
@@ -75,14 +77,18 @@ async def _lock_matching(
 ) -> tuple[list[asyncpg.Record], int]:
     """Lock the events that the endpoint subscribes to. Return their histories, and the number of events examined.
 
-    A pinned endpoint is one whose channels are payload versions. It also gets the events that failed, or that it
-    skipped while it was disabled, when it had other channels.
+    An event's history is a row with the status of its delivery to this endpoint so far, such as failed or missing.
+
+    A pinned endpoint is one whose channels are payload versions. It may have had other channels in the past, so it also
+    gets events outside its current channels: those that failed, and those that it skipped while it was disabled.
     """
+    # Each match can stop before the end of the page, so the next one covers only the part that was examined.
     candidates, examined = await sender.match(page, spec.includes)
     subscribed, skipped = set(candidates), set[UUID]()
     if sender.is_pinned:
         skipped, examined = await sender.match_skipped(page[:examined], spec.includes)
         candidates, examined = await sender.match_any_channel(page[:examined], spec.includes)
+    # Failed test events can be resent whatever the endpoint subscribes to.
     candidates += [receipt for receipt, event_type in page[:examined] if spec.recovers_test(event_type)]
     histories = []
     for row in await sender.lock(candidates):
@@ -97,7 +103,7 @@ class ReplaySteps(JobSteps):
     """Advances replays."""
 
     kind = REPLAYS
-    required_reserve = 1.0
+    required_reserve = 1.0  # A replay waits unless all of the disk's reserve is free.
 
     def __init__(self, database: Database, *, entropy: Entropy, page_size: int = PAGE_SIZE) -> None:
         super().__init__(database)
@@ -108,43 +114,53 @@ class ReplaySteps(JobSteps):
         (row,) = await on(connection).fetch("read_replay_step", self._page_size, job["id"])
         replay, state = read_replay(row), EndpointState(row["endpoint_status"])
         closed: tuple[ReceiptsClosed, ...] = ()
-        maybe_outdated = 0
+        maybe_outdated = 0  # Events that are not sent because a `latest_only` endpoint may have a later one.
         if replay.status is not ReplayStatus.RUNNING:
             await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
-            step = _Progress(replay.status, replay.reached)
+            progress = _Progress(replay.status, replay.reached)
         elif row["is_removed"]:
-            step = _Progress(ReplayStatus.CANCELED, replay.reached)
+            progress = _Progress(ReplayStatus.CANCELED, replay.reached)
         elif not replay.spec.dry_run and (row["is_held"] or row["backlog"] >= row["page_size"]):
+            # The endpoint is on hold (for example, disabled), or a full page of its resends is still pending.
             wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
-            step = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
+            progress = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
         else:
             sender = EventSender(
                 connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run, is_pinned=row["is_pinned"]
             )
-            step = await self._examine_page(connection, replay, sender, row["page_size"])
+            progress = await self._examine_page(connection, replay, sender, row["page_size"])
             closed, maybe_outdated = sender.closed, sender.maybe_outdated
-        progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds, step.expired)
-        await on(connection).execute("advance_replay", replay.id, *progress, maybe_outdated)
-        if not step.counted or replay.spec.dry_run:
-            return StepResult(step.examined, closed)
-        return StepResult(step.examined, (ReceiptsRedriven(step.counted), *closed), has_new_deliveries=True)
+        await on(connection).execute(
+            "advance_replay",
+            replay.id,
+            progress.status,
+            progress.reached,
+            progress.examined,
+            progress.counted,
+            progress.wait_seconds,
+            progress.expired,
+            maybe_outdated,
+        )
+        if not progress.counted or replay.spec.dry_run:
+            return StepResult(progress.examined, closed)
+        return StepResult(progress.examined, (ReceiptsRedriven(progress.counted), *closed), has_new_deliveries=True)
 
     async def _examine_page(self, connection: Connection, replay: Replay, sender: EventSender, size: int) -> _Progress:
-        if replay.first_receipt is None:
+        """Extend the work list if it is incomplete. Once it is complete, queue the deliveries of its next page."""
+        if replay.first_receipt is None:  # The period has no events.
             return _Progress(ReplayStatus.DONE, None)
-        # The cursor is exclusive, so it starts just below the first receipt.
+        # Continue after the last receipt that was listed or examined. At first, start just below the first receipt.
         after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
         if replay.spec.dry_run:
             return await self._count_page(connection, replay, sender, after)
-        key = (replay.tenant, replay.id)
         if after != replay.last_receipt:
             limit = LISTED_PAGES * self._page_size
             is_list_complete = await on(connection).fetch_value(
-                "list_replay_events", replay=replay.id, limit=limit, **_candidates(replay, after)
+                "list_replay_events", replay=replay.id, limit=limit, **_candidate_arguments(replay, after)
             )
             if not is_list_complete:
                 return _Progress(ReplayStatus.RUNNING, replay.reached)
-        page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
+        page = await on(connection).fetch("next_replay_events", replay.tenant, replay.id, size, replay.reached)
         examined = await self._examine(replay, sender, page)
         is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
         status = ReplayStatus.DONE if is_done else ReplayStatus.RUNNING
@@ -152,7 +168,10 @@ class ReplaySteps(JobSteps):
         return _Progress(status, replay.reached, examined.count, examined.sent, examined.expired, wait)
 
     async def _count_page(self, connection: Connection, replay: Replay, sender: EventSender, after: UUID) -> _Progress:
-        page = await on(connection).fetch("receipts_to_replay", limit=self._page_size, **_candidates(replay, after))
+        """Examine the next page of a dry run, which reads the receipts directly instead of from a work list."""
+        page = await on(connection).fetch(
+            "receipts_to_replay", limit=self._page_size, **_candidate_arguments(replay, after)
+        )
         examined = await self._examine(replay, sender, page)
         reached = page[examined.count - 1]["id"] if examined.count else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
@@ -166,14 +185,14 @@ class ReplaySteps(JobSteps):
         """Queue a page's events. If payloads are large, examine only the first part of the page."""
         postponed: list[UUID] = []
         if replay.spec.as_listed:
-            examined = len(page)
+            examined_count = len(page)
             wanted = [receipt for receipt, event_type in page if event_type and replay.spec.includes(event_type)]
             selected = [row for row in await sender.lock(wanted) if row["is_listed_as_failed"]]
             if not replay.spec.dry_run:
                 postponed = [row["receipt_id"] for row in selected if row["is_leased"]]
                 selected = [row for row in selected if not row["is_leased"]]
         else:
-            histories, examined = await _lock_matching(replay.spec, sender, page)
+            histories, examined_count = await _lock_matching(replay.spec, sender, page)
             selected = [row for row in histories if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
         redriven, created, expired = await sender.queue(selected)
-        return _Examined(examined - len(postponed), redriven + created, expired, postponed)
+        return _Examined(examined_count - len(postponed), redriven + created, expired, postponed)

@@ -19,13 +19,13 @@ MAX_VALUE_BYTES = 1024
 RESERVED_PREFIX = "goog"
 
 _ABOUT_DESTINATION = re.compile(r"invalid (?:resource|project|topic|\[topics\])|^project ", re.IGNORECASE)
-"""An invalid argument is either the message or the topic's name, and only the error's text says which."""
+"""Matches an `INVALID_ARGUMENT` error that is about the topic, not the message. Only the error's text says which."""
 
 
 def publish_body(message: Message) -> bytes:
     """Encode one message. Raise `SendFailed` if Pub/Sub cannot carry it."""
-    attributes = message.attributes_within(_fit)
-    if not _fit(attributes):
+    attributes = message.attributes_within(_attributes_fit)
+    if not _attributes_fit(attributes):
         raise SendFailed(results.unsupported(f"Pub/Sub accepts attributes of at most {MAX_VALUE_BYTES:,} bytes"))
     ordering = {"orderingKey": message.group_key} if message.has_ordering_key else {}
     # msgspec encodes bytes as Base64. The data may be empty, because there are always attributes.
@@ -36,7 +36,7 @@ def publish_body(message: Message) -> bytes:
     return body
 
 
-def _fit(attributes: dict[str, str]) -> bool:
+def _attributes_fit(attributes: dict[str, str]) -> bool:
     """Return whether Pub/Sub accepts these attributes."""
     if len(attributes) > MAX_ATTRIBUTES:
         return False
@@ -48,7 +48,10 @@ def _fit(attributes: dict[str, str]) -> bool:
 
 
 def read_publish(response: SendResult, key_id: str = "") -> SendResult:
-    """Convert an HTTP result to the attempt's result. Only a message ID confirms the message."""
+    """Convert an HTTP result to the attempt's result. Only a message ID confirms the message.
+
+    `key_id` identifies the service account's key. The confirmation shows its first characters.
+    """
     status = response.status_code
     if status is None:
         return response
