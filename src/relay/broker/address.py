@@ -83,11 +83,11 @@ def parse_broker_url(url: str) -> BrokerAddress:
     options = _options(parts.query)
     if len(hosts) > 1 and not uses_sentinel:
         raise InvalidBrokerUrl("the broker URL can list several hosts only for Sentinel (redis+sentinel://)")
-    tls = {name: options.pop(name) for name in _TLS if name in options}
+    tls = {name: options.pop(name) for name in _TLS_OPTIONS if name in options}
     if tls and not uses_tls:
         raise InvalidBrokerUrl(f"{min(tls)} in the broker URL requires TLS: use rediss:// or rediss+sentinel://")
     _check_tls_files(tls)
-    if not uses_sentinel and not options.keys().isdisjoint(_SENTINEL_OPTIONS):
+    if not uses_sentinel and any(name in options for name in _SENTINEL_OPTIONS):
         raise InvalidBrokerUrl("sentinel_username and sentinel_password require a Sentinel URL (redis+sentinel://)")
     return BrokerAddress(
         display_url=f"{scheme}://{authority.hosts}{parts.path}",
@@ -101,7 +101,7 @@ def parse_broker_url(url: str) -> BrokerAddress:
     )
 
 
-def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
+def _hosts(entries: Sequence[str], default_port: int) -> tuple[tuple[str, int], ...]:
     hosts = []
     for entry in entries:
         try:
@@ -112,7 +112,7 @@ def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
             raise InvalidBrokerUrl("the broker URL has no host")
         if explicit_port == 0:
             raise InvalidBrokerUrl(f"{entry!r} in the broker URL has port 0: use a port from 1 to 65535")
-        hosts.append((unquote(host), port if explicit_port is None else explicit_port))
+        hosts.append((unquote(host), default_port if explicit_port is None else explicit_port))
     return tuple(hosts)
 
 
@@ -165,13 +165,13 @@ def _boolean(text: str) -> bool:
     return text.lower() == "true"
 
 
-def _requirement(text: str) -> str:
+def _certificate_requirement(text: str) -> str:
     if text not in {"required", "none"}:
         raise ValueError
     return text
 
 
-def _seconds(text: str) -> float:
+def _socket_timeout(text: str) -> float:
     seconds = float(text)
     if not MAX_WAIT_SECONDS < seconds < 3600:
         raise InvalidBrokerUrl(
@@ -187,19 +187,20 @@ def _non_empty(text: str) -> str:
     return text
 
 
-_TLS: dict[str, Callable[[str], str | bool]] = {
+# The parser of each query option. A parser raises `ValueError` for an invalid value.
+_TLS_OPTIONS: dict[str, Callable[[str], str | bool]] = {
     "ssl_ca_certs": _file,
     "ssl_ca_path": _file,
     "ssl_certfile": _file,
     "ssl_keyfile": _file,
     "ssl_check_hostname": _boolean,
-    "ssl_cert_reqs": _requirement,
+    "ssl_cert_reqs": _certificate_requirement,
 }
 _SENTINEL_OPTIONS = {"sentinel_username", "sentinel_password"}
 _OPTIONS: dict[str, Callable[[str], str | bool | float]] = {
-    **_TLS,
+    **_TLS_OPTIONS,
     **dict.fromkeys(_SENTINEL_OPTIONS, _non_empty),
-    "socket_timeout": _seconds,
+    "socket_timeout": _socket_timeout,
     "stream": _non_empty,
 }
 

@@ -1,4 +1,4 @@
-"""The sample organization of `relay up --demo-portal`: a catalog, three customers, and a link to one's portal.
+"""Create the sample organization of `relay up --demo-portal`: event types, three customers and a portal link.
 
 Running it again reuses the organization and sends more events.
 """

@@ -29,7 +29,9 @@ def make_private(files: Iterable[Path], report: Callable[[str], None]) -> None:
 
 def repair_permissions(layout: ServerPaths, account: Account, report: Callable[[str], None]) -> None:
     """Make a server's files private. The caller must hold its lock. May raise `UnusableDataDirectory` or `OSError`."""
-    _restrict(layout.home, stat.S_IWGRP | stat.S_IWOTH, 0o700 if account.is_current else 0o711, report)
+    # If the server runs as another user than Relay, that user must be able to enter the directory.
+    home_mode = 0o700 if account.is_current else 0o711
+    _restrict(layout.home, stat.S_IWGRP | stat.S_IWOTH, home_mode, report)
     logs = layout.home.glob(f"{layout.log.name}*")
     make_private([layout.credentials, layout.lock, layout.supervisor_lock, layout.home / RESERVE_FILE, *logs], report)
     if layout.cluster.is_symlink() or not layout.cluster.exists() or _is_private(layout.cluster, account):

@@ -27,7 +27,7 @@ CHECKS = 10
 """The loop is frozen once it misses this many checks in a row."""
 
 LOG_SECONDS = 10
-"""The time to log a freeze. Logging blocks if stderr is a full pipe."""
+"""The time limit for logging a freeze. Logging blocks if stderr is a full pipe."""
 
 
 @contextmanager
@@ -54,7 +54,7 @@ def _watch(loop: asyncio.AbstractEventLoop, seconds: float, finished: threading.
         if finished.wait(seconds / CHECKS):
             return
         missed = 0 if responded.is_set() else missed + 1
-    signal.alarm(LOG_SECONDS)
+    signal.alarm(LOG_SECONDS)  # SIGALRM kills the process if logging blocks.
     frame = sys._current_frames().get(threading.main_thread().ident or 0)
     fields = {"seconds": seconds, "traceback": "".join(traceback.format_stack(frame))}
     logging.getLogger("relay").critical("process_frozen", extra={"fields": fields})

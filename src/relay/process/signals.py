@@ -33,7 +33,7 @@ async def until_interrupted(
 
     def interrupt() -> None:
         nonlocal last_signal_at
-        if not task.cancelling():
+        if not task.cancelling():  # This is the first signal.
             last_signal_at = loop.time()
             task.cancel()
         elif loop.time() - last_signal_at > same_seconds:

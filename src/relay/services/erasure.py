@@ -79,7 +79,7 @@ async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
     _count_closed(ctx, closed_count)
 
 
-@command(is_repair=True)
+@command(is_repair=True)  # On a full disk, this is allowed but limited, because every call adds a row.
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
     digest = subject_digest(new.subject)
     covers = await _covered(ctx, tenant)
@@ -98,7 +98,10 @@ async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
 
 
 async def _covered(ctx: Context, reference: str | None) -> str | AllTenants:
-    """Resolve `tenant`. A mistyped one is an error, because an erasure in the wrong tenant would report `done`."""
+    """Return the tenants that an erasure covers, given the request's `tenant` parameter.
+
+    A mistyped tenant is an error, because an erasure in the wrong tenant would report `done`.
+    """
     if not reference or reference in (ctx.tenant, ctx.selected_tenant):
         return ctx.tenant
     reaches_all = ctx.is_operator and ctx.selected_tenant is None

@@ -1,6 +1,6 @@
-"""Name the `Relay-` headers that a publishing route ignores, so that a typo does not silently drop an option.
+"""Warn about the `Relay-` headers that a publishing route ignores, so that a typo does not silently drop an option.
 
-The request is not rejected. The headers of Relay's own deliveries are never named, because one Relay can publish to
+The request is not rejected. The headers of Relay's own deliveries cause no warning, because one Relay can publish to
 another.
 """
 

@@ -25,7 +25,7 @@ def bulk_command(organization: str, conditions: Mapping[str, Any], values: Mappi
 
 
 def flags_for(values: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the arguments that set options to exactly these values. Each option must be able to have a default."""
+    """Yield the arguments that set options to exactly these values. Pass only options that can have a default."""
     for name, value in values.items():
         if is_unset(value):
             yield from ("--reset", _FLAGS[name].removeprefix("--"))
@@ -53,7 +53,10 @@ def _retry_flags(retry: Mapping[str, Any]) -> Iterator[str]:
 
 
 def shell_line(words: Iterable[str]) -> str:
-    """Quote words for a shell. A line break, as in a signed text, uses `$'...'` so that it survives being printed."""
+    """Quote words for a shell.
+
+    A word with an unprintable character, such as a line break, is written as `$'...'` so that it survives printing.
+    """
     return " ".join(shlex.quote(word) if word.isprintable() else f"$'{_escaped(word)}'" for word in words)
 
 

@@ -51,7 +51,7 @@ def _repair_deliveries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
         return
     outstanding = [delivery for delivery in receipt["deliveries"] if is_outstanding(delivery)]
     for delivery in outstanding:
-        if delivery["reason"] == code:
+        if delivery["reason"] == code:  # The diagnosis is the reason why this delivery is a dead letter.
             yield from _repair_dead_letter(receipt["receipt_id"], delivery, code)
             return
     for delivery in outstanding:

@@ -14,7 +14,7 @@ from relay.store.db.migrate.names import is_relay_object
 # and owner. These patterns find Relay's schema by one of its tables, in a dump without rows and in one with rows.
 _SCHEMA_WITHOUT_ROWS = re.compile(r"^\d+; \d+ \d+ TABLE (.+) journal_heads ", re.MULTILINE)
 _SCHEMA_WITH_ROWS = re.compile(r"^\d+; \d+ \d+ TABLE DATA (.+) journal_heads ", re.MULTILINE)
-_PARTS = (
+_PART_KINDS = (
     "table data",
     "table attach",
     "index attach",
@@ -30,7 +30,7 @@ _PARTS = (
 )
 """The kinds of entries that are restored together with the objects that they depend on."""
 
-_PRIVILEGES = ("acl", "default acl")
+_PRIVILEGE_KINDS = ("acl", "default acl")
 _MAX_NAMES = 10
 
 
@@ -72,33 +72,35 @@ def select_entries(listing: str, *, has_rows: bool = True) -> Selection | None:
     if len(schemas) != 1:
         return None
     entries = _parse(listing, schemas[0])
-    namespaces = {int(number) for number in re.findall(r"^(\d+); \d+ \d+ SCHEMA - ", listing, re.MULTILINE)}
-    chosen = _choose(entries, namespaces)
-    relays, others = [], []
+    schema_entries = {int(number) for number in re.findall(r"^(\d+); \d+ \d+ SCHEMA - ", listing, re.MULTILINE)}
+    chosen = _choose(entries, schema_entries)
+    relay_entries, others = [], []
     for entry in entries:
         if entry.number in chosen:
-            relays.append(entry)
-        elif entry.kind not in _PRIVILEGES:
+            relay_entries.append(entry)
+        elif entry.kind not in _PRIVILEGE_KINDS:
             others.append(entry)
-    return Selection(schemas[0], relays, others)
+    return Selection(schemas[0], relay_entries, others)
 
 
-def _choose(entries: list[Entry], namespaces: set[int]) -> set[int]:
-    """Return the numbers of Relay's objects and of their parts, except those that need something that is not Relay's.
+def _choose(entries: list[Entry], schema_entries: set[int]) -> set[int]:
+    """Return the entry numbers of Relay's objects and of their parts, such as a table's data and constraints.
 
-    `namespaces` has the numbers of the schemas, which do not count as needs.
+    An entry is left out if it depends on one that is not chosen. Dependencies on `schema_entries`, the entries that
+    create schemas, are ignored.
     """
-    known = {entry.number for entry in entries if _is_known(entry)}
+    known = {entry.number for entry in entries if _is_relay_entry(entry)}
     known |= _partitions_of(known, entries)
-    # A table is never skipped for what it needs. If that is missing, the restore must fail.
+    # Relay's tables are never left out. If a table's dependency is missing, the restore must fail.
     tables = {entry.number for entry in entries if entry.kind == "table"} & known
     chosen = set(known)
+    # Start with every part that depends on an object. The loop below removes the parts of objects that are not Relay's.
     for entry in entries:
-        if entry.kind in _PARTS and entry.needs - namespaces:
+        if entry.kind in _PART_KINDS and entry.needs - schema_entries:
             chosen.add(entry.number)
-    # Skipping an entry can leave others without what they need, so repeat until none is left.
+    # Removing an entry can break the dependencies of others, so repeat until nothing changes.
     while True:
-        unsatisfied = {entry.number for entry in entries if entry.needs - namespaces - chosen}
+        unsatisfied = {entry.number for entry in entries if entry.needs - schema_entries - chosen}
         orphans = (unsatisfied & chosen) - tables
         if not orphans:
             return chosen
@@ -111,6 +113,7 @@ def summarize(names: list[str]) -> str:
 
 
 def _parse(listing: str, schema: str) -> list[Entry]:
+    """Return the entries of one schema. An entry's line can be followed by one such as `; depends on: 5 12`."""
     pattern = rf"^(\d+); \d+ (\d+) ([A-Z ]+?) {re.escape(schema)} (.*)(?:\n;\s+depends on:(.*))?"
     return [
         Entry(int(number), int(oid), kind.lower(), label, frozenset(map(int, needs.split())))
@@ -125,13 +128,15 @@ def _partitions_of(parents: set[int], entries: list[Entry]) -> set[int]:
     for attach in entries:
         # A "table attach" entry has the partition's name, and needs both the partition and its parent.
         needed = [by_number[number] for number in attach.needs if number in by_number]
-        pair = [entry for entry in needed if attach.kind == f"{entry.kind} attach"]
-        if any(entry.number in parents and entry.name != attach.name for entry in pair):
-            partitions |= {entry.number for entry in pair}
+        # This is empty unless the entry attaches a table or an index.
+        parent_and_partition = [entry for entry in needed if attach.kind == f"{entry.kind} attach"]
+        parent_numbers = {entry.number for entry in parent_and_partition if entry.name != attach.name}
+        if parent_numbers & parents:
+            partitions |= {entry.number for entry in parent_and_partition}
     return partitions
 
 
-def _is_known(entry: Entry) -> bool:
+def _is_relay_entry(entry: Entry) -> bool:
     """Return whether the entry is one of Relay's objects.
 
     A function's argument types must be Relay's too, because an extension can overload its name.

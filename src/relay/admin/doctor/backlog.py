@@ -21,6 +21,7 @@ MAX_LISTED = 20
 """The maximum number of endpoints that one check lists by name."""
 
 MAX_BREAKERS = 5
+"""The maximum number of endpoints that the warning about circuit breakers names."""
 
 DEAD_LETTERS = "dead letters"
 
@@ -29,13 +30,13 @@ async def diagnose_standing(database: Database) -> Findings:
     """Report disabled endpoints, open circuit breakers and dead letters."""
     inspector = DatabaseInspector(database)
     try:
-        disabled = await inspector.disabled(MAX_LISTED + 1)
+        disabled = await inspector.disabled(MAX_LISTED + 1)  # The extra row shows whether there are more.
         breakers = await inspector.open_breakers()
         dead = await inspector.dead_letters()
     except StoreUnavailable as error:
         return (failure("standing", one_line(error)),)
-    letters = [dead_letter_finding(str(dead))] if dead else []
-    return (*disabled_findings(disabled), *breaker_findings(breakers), *letters)
+    dead_findings = [dead_letter_finding(str(dead))] if dead else []
+    return (*disabled_findings(disabled), *breaker_findings(breakers), *dead_findings)
 
 
 async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
@@ -72,7 +73,7 @@ def disabled_findings(disabled: Sequence[tuple[str, str, str | None]]) -> Findin
 
 
 def breaker_findings(breakers: Sequence[tuple[str, str, str]]) -> Findings:
-    """Report open circuit breakers, given their endpoints' names, tenants and tenants' names (a customer's uid)."""
+    """Report open circuit breakers, given as (endpoint name, tenant ID, tenant name or customer's uid)."""
     if not breakers:
         return ()
     names = ", ".join(f"{tenant_name} / {name}" for name, _, tenant_name in breakers[:MAX_BREAKERS])

@@ -57,7 +57,7 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
     if checks is None:
         redirect = f", a redirect to {response.headers['location']}" if response.has_redirect_location else ""
         return _failed(f"The server at {url} is not Relay (status {response.status_code}{redirect}). Check RELAY_URL.")
-    findings = (*_readiness_findings(url, checks), *_clock(response, sent_at, received_at))
+    findings = (*_readiness_findings(url, checks), *_clock_findings(response, sent_at, received_at))
     return GatewayDiagnosis(findings, is_relay=True, readiness=checks)
 
 
@@ -98,7 +98,7 @@ def _readiness_findings(url: str, checks: Mapping[str, str]) -> Findings:
     return tuple(findings)
 
 
-def _clock(response: httpx.Response, sent_at: datetime, received_at: datetime) -> tuple[Finding, ...]:
+def _clock_findings(response: httpx.Response, sent_at: datetime, received_at: datetime) -> tuple[Finding, ...]:
     try:
         remote_time = parsedate_to_datetime(response.headers["date"])
     except (KeyError, ValueError):

@@ -21,7 +21,7 @@ class NoDatabase(CannotRun):
 
 
 def has_api_key() -> bool:
-    """Look in the environment, because the commands that open the database do not load a client's settings."""
+    """Return whether the environment sets an API key. Commands that open the database load no client settings."""
     return bool(os.environ.get("RELAY_API_KEY") or os.environ.get("RELAY_API_KEY_FILE"))
 
 

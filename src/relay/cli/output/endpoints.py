@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 
 _STATE_STYLES = {"active": "green", "paused": "yellow", "disabled": "red"}
+# `show_changes` ignores these fields, and prints only "changed" for the `_LONG_FIELDS`.
 _NOT_SETTINGS = {
     "updated_at",
     "warnings",
@@ -48,7 +49,10 @@ _DEFAULTS = {
     "public_only": False,
     **{option.name: option.default for option in OPTIONS},
 }
-"""Relay's own defaults, which a terminal omits. An organization's defaults are shown, because they can change later."""
+"""Relay's own defaults. On a terminal, a field with such a value is omitted.
+
+A value that comes from an organization's defaults is shown, because those can change later.
+"""
 
 _FIRST_FIELDS = (
     "id",
@@ -142,6 +146,7 @@ def show_changes(before: EndpointShown, after: EndpointShown, sent: Mapping[str,
 
 
 def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Iterator[str]:
+    """Yield the lines that describe a field's change. `was_sent` means that the update's request had the field."""
     old, new = (json.dumps(value, ensure_ascii=False, sort_keys=True) for value in (before, after))
     if name in ("retry", "hmac") and isinstance(before, dict) and isinstance(after, dict):
         for key in before | after:
@@ -161,13 +166,14 @@ def _show_fields(endpoint: EndpointShown, streams: Streams, backlog: Mapping[str
     values["event_types"] = ", ".join(endpoint["event_types"])
     if streams.is_live_terminal:
         values = _in_reading_order(values | _readable_numbers(fields) | _readable_values(endpoint))
+    # `updated_at` counts as a default while it equals `created_at`.
     omitted = default_fields(fields, _DEFAULTS | {"updated_at": endpoint.get("created_at")})
     essential = _essential_options(endpoint, has_backlog=bool(backlog.get("pending")))
     show_summary(streams, values, omitted - essential)
 
 
 def _essential_options(endpoint: EndpointShown, *, has_backlog: bool) -> set[str]:
-    """Return the options to show even at their defaults, such as those that now hold back or end deliveries."""
+    """Return the options to show even at their default values, mostly because they explain the endpoint's state."""
     names = {"rate_per_second", "signature"}
     if endpoint["state"] == "disabled":
         names.add("when_disabled")
@@ -181,7 +187,7 @@ def _essential_options(endpoint: EndpointShown, *, has_backlog: bool) -> set[str
 
 
 def _readable_numbers(fields: Mapping[str, object]) -> dict[str, str]:
-    """Format the numeric and boolean fields. A long duration is repeated in a larger unit."""
+    """Format the numeric and boolean fields. A duration of two minutes or more is also given in a larger unit."""
     values = {}
     for name, value in fields.items():
         if isinstance(value, int | float):

@@ -1,10 +1,10 @@
-"""Hold the unacknowledged messages, and select those that can be posted next.
+"""The window buffers a broker's unacknowledged messages, and selects those that can be posted to Relay next.
 
-They are rows of a temporary SQLite database, which moves to an unlinked file when it outgrows its cache. The broker
-still has every one of them, so the file need not survive a crash.
+The messages are rows of a temporary SQLite database, which moves to an unlinked file when it outgrows its cache. The
+broker still has every one of them, so the file need not survive a crash.
 
-The window is this buffer. A message is unreadable if it could not be converted to an item of Relay's batch API. It is
-stored with its rejection instead.
+Each message is stored with its item, which is its form in Relay's batch API. A message that could not be converted is
+"unreadable", and is stored with its rejection instead.
 """
 
 from __future__ import annotations
@@ -34,6 +34,7 @@ create index by_tenant on message (tenant, is_ready, position);
 create index by_key on message (key, position) where key is not null;
 """
 _ADD = "insert into message values (null, :tenant, :key, not exists (select 1 from message where key = :key), :size)"
+# Mark the oldest message with the given ordering key as ready.
 _PROMOTE = "update message set is_ready = 1 where position = (select min(position) from message where key = ?)"
 _NEXT_TENANT = "select min(tenant) from message where tenant > ?"
 _FIRST_UNREADABLE = "select min(position) from message where tenant is null and is_ready = 1"
@@ -56,7 +57,7 @@ class Capacity(NamedTuple):
 
 
 class Window:
-    """The messages of one connection, and the tenants that their rate limits have delayed.
+    """The buffered messages of one broker connection. It also tracks the tenants that are paused by a rate limit.
 
     Any method raises `sqlite3.OperationalError` if the file cannot be written. The window must then be closed.
     """
@@ -64,9 +65,11 @@ class Window:
     def __init__(self, capacity: Capacity) -> None:
         self.count = self.used_bytes = 0
         self._capacity = capacity
-        self._selected: dict[Message, tuple[int, bytes | None]] = {}  # The position and key of each message.
+        # The position and ordering key of each message that the latest `select` returned.
+        self._selected: dict[Message, tuple[int, bytes | None]] = {}
         self._paused_until: dict[bytes, float] = {}
-        # One receive can exceed the capacity and the cache, so a window that fits in memory must never need the file.
+        # A window that fits in memory must never need a file, even if one receive exceeds its capacity and the cache.
+        # The empty name makes SQLite use a temporary file.
         fits_in_memory = capacity.total_bytes <= capacity.memory_bytes
         self._db = sqlite3.connect(":memory:" if fits_in_memory else "", isolation_level=None)
         # In one endless transaction, SQLite writes a page only when the cache is full.
@@ -77,19 +80,20 @@ class Window:
 
     @property
     def is_full(self) -> bool:
+        """Whether the window has reached its capacity. Reading this also updates `used_bytes`."""
         pages = self._number("pragma page_count") - self._number("pragma freelist_count")
         self.used_bytes = pages * PAGE_BYTES
         return self.used_bytes >= self._capacity.total_bytes
 
     @property
     def wants_more(self) -> bool:
-        """Whether to receive. The only reason to read ahead is to get past a rate-limited tenant's backlog."""
+        """Whether to receive more messages. The only reason to read ahead is to get past a paused tenant's backlog."""
         return not self.count or (bool(self._paused_until) and not self.is_full)
 
     def add(self, message: Message, item: Item | Rejected) -> None:
         row: dict[str, object] = {"tenant": None, "key": None, "size": 0}
         if isinstance(item, Item):
-            row = {"tenant": _tenant(item.tenant), "key": _key(item), "size": len(item.json)}
+            row = {"tenant": _encode_tenant(item.tenant), "key": _encode_key(item), "size": len(item.json)}
         position = self._db.execute(_ADD, row).lastrowid
         self._db.execute("insert into content values (?, ?)", (position, pickle.dumps((message, item))))
         self.count += 1
@@ -103,7 +107,7 @@ class Window:
         self.count -= 1
 
     def pause(self, tenant: str | None, now: float) -> None:
-        self._paused_until[_tenant(tenant)] = now + PAUSE_SECONDS
+        self._paused_until[_encode_tenant(tenant)] = now + PAUSE_SECONDS
 
     def select(self, now: float) -> dict[Message, Item] | tuple[Message, Rejected]:
         """Return the next batch, or else the first unreadable message with its rejection.
@@ -112,19 +116,20 @@ class Window:
         Keys are compared across tenants, because an ID and a uid can name the same customer.
         """
         tenants = self._tenants()
+        # Forget the pauses of tenants that have no messages left.
         self._paused_until = {tenant: self._paused_until[tenant] for tenant in tenants if tenant in self._paused_until}
-        (unreadable,) = self._db.execute(_FIRST_UNREADABLE).fetchone()
+        (first_unreadable,) = self._db.execute(_FIRST_UNREADABLE).fetchone()
         unpaused = [tenant for tenant in tenants if self._paused_until.get(tenant, now) <= now]
-        ready = [self._db.execute(_READY, (tenant, unreadable, BATCH_ITEMS)).fetchall() for tenant in unpaused]
+        ready = [self._db.execute(_READY, (tenant, first_unreadable, BATCH_ITEMS)).fetchall() for tenant in unpaused]
         positions = _fair_batch(ready)
-        if not positions and unreadable is not None:
-            positions = [unreadable]
+        if not positions and first_unreadable is not None:
+            positions = [first_unreadable]
         self._selected = {}
         batch: dict[Message, Item] = {}
         for position in positions:
             (pickled,) = self._db.execute("select pickled from content where position = ?", (position,)).fetchone()
             message, item = pickle.loads(pickled)  # noqa: S301 - only this process can write the file
-            self._selected[message] = (position, _key(item) if isinstance(item, Item) else None)
+            self._selected[message] = (position, _encode_key(item) if isinstance(item, Item) else None)
             if isinstance(item, Rejected):
                 return message, item
             batch[message] = item
@@ -132,7 +137,7 @@ class Window:
 
     def _tenants(self) -> list[bytes]:
         """List the tenants with one index lookup each, however long their backlogs are."""
-        tenants = [b""]
+        tenants = [b""]  # This placeholder sorts before every tenant, and is left out of the result.
         while (tenant := self._db.execute(_NEXT_TENANT, (tenants[-1],)).fetchone()[0]) is not None:
             tenants.append(tenant)
         return tenants[1:]
@@ -160,10 +165,10 @@ def _fair_batch(ready: list[list[tuple[int, int]]]) -> list[int]:
     return sorted(chosen)
 
 
-def _tenant(name: str | None) -> bytes:
+def _encode_tenant(name: str | None) -> bytes:
     """Encode a tenant's name, or None, as nonempty bytes. `ascii` also escapes text that is not valid Unicode."""
     return ascii(name).encode()
 
 
-def _key(item: Item) -> bytes | None:
+def _encode_key(item: Item) -> bytes | None:
     return None if item.key is None else ascii(item.key).encode()

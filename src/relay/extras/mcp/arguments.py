@@ -11,10 +11,10 @@ from contextlib import suppress
 from relay.extras.mcp.responses import Json
 
 _FREE_TEXT = ("search", "customer", "endpoint")
-"""These can contain any character, so their text is never changed."""
+"""These parameters can contain any character, so their text is never changed."""
 
 _NAMES = (*_FREE_TEXT, "source", "event_type")
-"""These hold names. The text `null` can be a name, and a number such as 1042 is read as one."""
+"""These parameters hold names. For them, the text `null` is a name, and the number 1042 becomes the name "1042"."""
 
 # Words that mean "not set". Those in `_EVERYTHING` do so only for a parameter with fixed choices.
 _NOTHING = ("null", "none", "undefined")
@@ -59,7 +59,10 @@ def _single_value(name: str, value: object) -> object:
 
 
 def _normalize_value(name: str, value: object, schema: Json) -> object:
-    """Return None for a value that means "not set". The SDK itself reads numbers and booleans from text."""
+    """Return the value as its schema spells it, or None if it means "not set".
+
+    Numbers and booleans that were sent as text stay text, because the MCP SDK converts them.
+    """
     if type(value) is int and name in _NAMES and abs(value) <= _MAX_EXACT_INTEGER:
         return str(value)
     if not isinstance(value, str):

@@ -22,7 +22,7 @@ MAX_BATCH = 500
 """Maximum number of acknowledgments per transaction."""
 
 _PAUSES_SECONDS = (0.02, 0.05, 0.1, 0.2, *[0.5] * 12)
-"""The shortest waits between the retries of one acknowledgment. Jitter can double them."""
+"""The wait before each retry of an acknowledgment that is written alone. Jitter adds up to 100%."""
 
 _Call = tuple[AckRequest, "asyncio.Future[Ack | None]"]
 
@@ -74,6 +74,7 @@ class AckBatcher:
             self._writing = None
 
     async def _write_alone(self, requested: AckRequest) -> Ack | None:
+        """Write one acknowledgment in its own transaction. Retry lock conflicts until the pauses run out."""
         pauses = iter(_PAUSES_SECONDS)
         while True:
             try:

@@ -49,6 +49,7 @@ class OpenProblemShown(ResponseModel):
 
     @classmethod
     def of(cls, problem: OpenProblem, *, can_use_uids: bool = False) -> OpenProblemShown:
+        """Set `can_use_uids` if the reader's key can select a customer by its uid. The advice then uses the uid."""
         title, advice, command = describe_problem(problem)
         bottleneck = problem.backlog.measured if problem.backlog else None
         return cls(

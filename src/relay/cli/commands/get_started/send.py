@@ -111,7 +111,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
-        has_labels = channels or (subject, ordering_key, deliver_at) != (None, None, None)
+        has_labels = bool(channels) or any(value is not None for value in (subject, ordering_key, deliver_at))
         if event_type or key or content_type or schema or has_labels:
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
@@ -193,7 +193,7 @@ def _label_headers(ordering_key: str | None, subject: str | None, channels: tupl
 def _delivery_time(text: str, now: datetime) -> str:
     """Return the value of `Relay-Deliver-At` for a time, or for a duration from `now`."""
     if (seconds := parse_duration(text)) is not None:
-        # The cap avoids an overflow, and is still rejected below.
+        # Cap the duration to avoid an overflow. A capped duration is still too long, so it is rejected below.
         text = (now + timedelta(seconds=min(seconds, 2 * MAX_WAIT_SECONDS))).isoformat()
     try:
         parse_deliver_at(text, now)

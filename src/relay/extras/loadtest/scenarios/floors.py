@@ -1,10 +1,10 @@
-"""A worker process that measures a baseline: the HTTP client without the queue, or the queue without HTTP.
+"""A worker process that measures a baseline (a "floor"): the HTTP client alone, or the queue without HTTP.
 
 A dispatcher needs both, so the slower baseline is an upper bound on its delivery rate. `bench` starts as many of these
 workers as dispatchers.
 
-Run it as `python -m relay.extras.loadtest.scenarios.floors client|queue …`. It prints one JSON line with `done`,
-`seconds`, `cpu_seconds` and `closed`.
+Run it as `python -m relay.extras.loadtest.scenarios.floors client|queue …`. It prints one JSON line with `done`
+(requests or deliveries), `seconds`, `cpu_seconds` and `closed` (receipts).
 """
 
 from __future__ import annotations
@@ -91,20 +91,23 @@ async def queue(dsn: str, batch: int) -> None:
 
 async def claims_of(store: Queue, batch: int) -> AsyncIterator[Claim]:
     """Claim from the endpoints in turn, as a dispatcher does, until a whole scan finds nothing due."""
-    count = min(MAX_ENDPOINTS_PER_CLAIM, batch)
+    endpoints_per_claim = min(MAX_ENDPOINTS_PER_CLAIM, batch)
     # A scan reads the endpoints page by page. The cursor `after` returns to `FIRST_ENDPOINT` after the last page.
     # `is_idle` is true while the current scan has found nothing due.
     after, is_idle = FIRST_ENDPOINT, True
     while True:
         page = await store.scans.page(after)
-        due, is_only_page = page.due, after == page.resume_after
-        after, is_idle = page.resume_after, is_idle and not due
+        due = page.due
+        is_only_page = after == page.resume_after
+        after = page.resume_after
+        if due:
+            is_idle = False
         while due:
-            claim = await store.claims.claim(due[:count], batch=batch, token=new_id(), lease_seconds=600)
-            due = due[count:]
+            claim = await store.claims.claim(due[:endpoints_per_claim], batch=batch, token=new_id(), lease_seconds=600)
+            due = due[endpoints_per_claim:]
             # No other page is waiting, so return at once to the endpoints that still have due deliveries.
             if is_only_page:
-                due += [endpoint for endpoint, left in claim.remainders.items() if left.seconds <= 0]
+                due += [endpoint for endpoint, remainder in claim.remainders.items() if remainder.seconds <= 0]
             yield claim
         if after == FIRST_ENDPOINT:
             if is_idle:
@@ -155,15 +158,15 @@ def main() -> None:
         description="Run one process of a baseline measurement.",
     )
     commands = parser.add_subparsers(dest="floor", required=True)
-    bare = commands.add_parser("client", help="send requests without a queue")
-    bare.add_argument("--url", required=True)
-    bare.add_argument("--requests", type=int, required=True)
-    bare.add_argument("--in-flight", type=int, default=128)
-    bare.add_argument("--payload-bytes", type=int, default=300)
-    claims = commands.add_parser(
+    client_parser = commands.add_parser("client", help="send requests without a queue")
+    client_parser.add_argument("--url", required=True)
+    client_parser.add_argument("--requests", type=int, required=True)
+    client_parser.add_argument("--in-flight", type=int, default=128)
+    client_parser.add_argument("--payload-bytes", type=int, default=300)
+    queue_parser = commands.add_parser(
         "queue", help="claim deliveries from the database at DATABASE_URL and record them without sending"
     )
-    claims.add_argument("--batch", type=int, default=300)
+    queue_parser.add_argument("--batch", type=int, default=300)
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         if options.floor == "client":

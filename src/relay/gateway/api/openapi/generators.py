@@ -6,7 +6,7 @@ keeps its value. Two rules therefore apply to every schema that a request body o
 - It has no `default`, because generators send it. The description states the built-in default instead.
 - Each optional field has `x-omitempty`. Without it, oapi-codegen sends null for a nullable field and resets it.
 
-A map also states its values in `additionalProperties`, because most generators do not read `patternProperties`.
+A map also repeats its value schema in `additionalProperties`, because most generators ignore `patternProperties`.
 """
 
 from __future__ import annotations
@@ -27,10 +27,11 @@ def for_generators(document: _Json) -> _Json:
         for operation in operations.values():
             parameters = operation.get("parameters", ())
             for parameter in parameters:
-                _move_default(parameter["schema"], parameter)
-            for part in (*parameters, *operation.get("requestBody", {}).get("content", {}).values()):
-                for schema in _walk(part["schema"], unvisited):
-                    _move_default(schema, schema)
+                _move_default(parameter["schema"], described=parameter)
+            bodies = operation.get("requestBody", {}).get("content", {}).values()
+            for parameter_or_body in (*parameters, *bodies):
+                for schema in _walk(parameter_or_body["schema"], unvisited):
+                    _move_default(schema, described=schema)
                     _omit_unset_fields(schema)
                     _declare_map_values(schema)
     return document

@@ -69,8 +69,8 @@ _BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant'
 class BatchEvent(NamedTuple):
     """One event in a batch. `tenant` is an id or uid that overrides the request's tenant.
 
-    A `deliver_at` that has passed is None, but still overrides the request's time, because `has_deliver_at` is true.
-    Empty `channels` override the request's too.
+    If `has_deliver_at` is true, `deliver_at` overrides the request's time. It is None if the event's time has passed.
+    Likewise, `channels` overrides the request's channels unless it is None.
     """
 
     type: str
@@ -206,17 +206,20 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
         fields = reparsed
     payload = bytes(fields.payload)
     event_id = fields.event_id
-    has_time = fields.deliver_at != _NULL
+    has_deliver_at = fields.deliver_at != _NULL
     if fields.type is msgspec.UNSET or not fields.type:
         return _NO_TYPE
     try:
         check_event_type(fields.type)
         if event_id is not None:
             check_key(event_id)
+        # A value that is not a string becomes "", which the checks reject.
         subject = None if fields.subject == _NULL else subject_digest(decode_string(fields.subject) or "")
-        key = None if fields.ordering_key == _NULL else check_ordering_key(decode_string(fields.ordering_key) or "")
-        pin = None if fields.schema == _NULL else parse_schema_pin(decode_string(fields.schema) or "")
-        deliver_at = parse_deliver_at(decode_string(fields.deliver_at), now) if has_time else None
+        ordering_key = (
+            None if fields.ordering_key == _NULL else check_ordering_key(decode_string(fields.ordering_key) or "")
+        )
+        schema_pin = None if fields.schema == _NULL else parse_schema_pin(decode_string(fields.schema) or "")
+        deliver_at = parse_deliver_at(decode_string(fields.deliver_at), now) if has_deliver_at else None
         channels = None if fields.channels == _NULL else _parse_channels(fields.channels)
     except (InvalidSubject, InvalidOrderingKey, InvalidDeliverAt, InvalidChannels) as error:
         return Problem(ErrorCode.MALFORMED, f"Invalid `{_FIELD_OF_ERROR[type(error)]}`. {error}.")
@@ -230,8 +233,10 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int, now: datetime) -> Bat
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
     tenant = None if fields.tenant is msgspec.UNSET else fields.tenant
-    schema = pinned_schema(pin, fields.type)
-    return BatchEvent(fields.type, event_id, payload, tenant, subject, key, schema, deliver_at, has_time, channels)
+    schema = pinned_schema(schema_pin, fields.type)
+    return BatchEvent(
+        fields.type, event_id, payload, tenant, subject, ordering_key, schema, deliver_at, has_deliver_at, channels
+    )
 
 
 def _parse_channels(raw: msgspec.Raw) -> tuple[str, ...]:

@@ -28,6 +28,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.wording.stages import MAX_TIMELINES, is_failed, is_outstanding
 
 FIELDS = ("consumer", "delivery", "attempt", "show", "start")
+"""The query parameters of a `Selection`."""
 
 ROWS = 50
 """Deliveries per page."""
@@ -52,8 +53,10 @@ class Selection:
     """The part of an event to show.
 
     `show` filters its deliveries, and `start` is the offset of their page. `consumer` (an endpoint's name) or
-    `delivery` selects one of them, and `attempt` one of its attempts. A swimlane draws one delivery's attempts over
-    time. The side panel has none, so it needs only the selected delivery's attempts.
+    `delivery` selects one of them, and `attempt` one of its attempts.
+
+    A swimlane is a chart of one delivery's attempts over time. `has_swimlanes` is false for the side panel, which
+    therefore needs only the selected delivery's attempts.
     """
 
     consumer: str | None = None
@@ -85,7 +88,7 @@ class Selection:
         selected = self._find_named(ordered)
         start = self.start or 0
         if self.start is None and selected in matching:
-            start = matching.index(selected) // ROWS * ROWS
+            start = matching.index(selected) // ROWS * ROWS  # Round down to the start of its page.
         rows = matching[start : start + ROWS]
         if selected is None and ordered:
             selected = rows[0] if rows else ordered[0]
@@ -118,8 +121,8 @@ def _number(params: Mapping[str, str], name: str) -> int | None:
 class ReceiptSnapshot:
     """The data for an event's page.
 
-    `attempts` has the attempts of the first deliveries and of the selected one, by delivery id. `body` is the start of
-    the payload. A live update has it only if the payload is small enough for a `curl` command.
+    `attempts` has the attempts of the selected delivery and of those with a swimlane, by delivery id. `body` is the
+    start of the payload. A live update includes `body` only if the payload is small enough for a `curl` command.
 
     `explanations` says why each unacknowledged delivery is not finished, by delivery id and most urgent first.
     `excluded` lists the endpoints that did not get the event.
@@ -228,7 +231,8 @@ class ReceiptPoller:
         If the receipt has not changed for a while, most calls return None without querying the database.
         """
         self._unchanged_polls += 1
-        if self._unchanged_polls > _IDLE_POLLS and self._unchanged_polls % _IDLE_SLOWDOWN:
+        is_idle = self._unchanged_polls > _IDLE_POLLS
+        if is_idle and self._unchanged_polls % _IDLE_SLOWDOWN != 0:
             return None
         try:
             explained = await explain_receipt(self._client, self._receipt_id)
@@ -237,7 +241,7 @@ class ReceiptPoller:
             read_by = self._monotonic()
             snapshot = await _load_details(self._client, explained, self._selection, with_body=False)
         except ProblemError:
-            # Do not skip the next poll, because the feed would take that to mean that the database has recovered.
+            # Do not skip the next poll, because the live page would take its None to mean that the database is back.
             self._unchanged_polls = 0
             raise
         self._explained, self._unchanged_polls = explained, 0

@@ -44,7 +44,7 @@ from relay.web.responses import HttpResponse
 router = Router()
 
 _USUAL_QUERIES = {b"": True, b"with_content=true": True, b"with_content=false": False}
-"""The value of `with_content` for the query strings that SDKs send, which saves parsing them."""
+"""The value of `with_content` in each query string that the SDKs send. Looking it up is faster than parsing."""
 
 # The `Relay-` headers that apply to a message. The response warns about others that it ignores.
 _USED_HEADERS = frozenset({b"relay-deliver-at", b"relay-hops", b"relay-ordering-key", b"relay-subject", TENANT})
@@ -106,16 +106,16 @@ _split_fields = msgspec.json.Decoder(TypedDict("_Split", dict.fromkeys(_FIELDS, 
 
 
 def _decode(body: bytes) -> dict[str, Any]:
-    """Decode a body's fields. In a large body, only the values outside the raw fields count toward the limit."""
-    payloads = {}
+    """Decode a body's fields, and reject it if it has more than `MAX_BODY_VALUES` values outside `_RAW_FIELDS`."""
+    raw_fields = {}
     # A value takes at least two bytes with its separator, so a shorter body cannot have too many.
     if len(body) > 2 * MAX_BODY_VALUES:
         others = _split_fields(body)
-        payloads = {name: others.pop(name) for name in _RAW_FIELDS if name in others}
+        raw_fields = {name: others.pop(name) for name in _RAW_FIELDS if name in others}
         body = msgspec.json.encode(others)
         check_value_count(body)
     fields: dict[str, Any] = _decode_fields(body)
-    fields |= payloads
+    fields |= raw_fields
     return fields
 
 
@@ -127,7 +127,7 @@ def _decode_message(body: bytes) -> dict[str, Any]:
     except msgspec.ValidationError as failure:
         raise invalid(("body",), f"{failure}.", DECODE_ERROR) from None
     except msgspec.DecodeError:
-        # The replacement keeps all offsets, so it shows where the original payload is.
+        # A copy without lone surrogates can be decoded. It has the same offsets, so it shows where the payload is.
         replaced = replace_lone_surrogates(body)
         payload = bytes(_decode(replaced).get("payload", b""))
         if not payload:
@@ -135,7 +135,8 @@ def _decode_message(body: bytes) -> dict[str, Any]:
         start = replaced.index(payload)
         end = start + len(payload)
         # Decode the body with `{}` in place of the payload, then put the original payload back.
-        fields = _decode(b"%b{}%b" % (body[:start], body[end:])) | {"payload": msgspec.Raw(body[start:end])}
+        without_payload = body[:start] + b"{}" + body[end:]
+        fields = _decode(without_payload) | {"payload": msgspec.Raw(body[start:end])}
     return fields
 
 
@@ -174,7 +175,7 @@ async def _create_message(request: Request) -> HttpResponse:
         client, published = await _publish(request, new, given.application)
     finally:
         deps.emit(RequestServed(deps.runtime.monotonic() - arrived, None))
-    if published.is_earlier:
+    if published.is_earlier:  # An earlier request with the same key stored the message.
         # The caller may lack the `read` scope, but this is the response to its own request.
         earlier = await deps.store(MessageStore).get(
             client.caller.tenant, published.receipt_id, with_payload=with_content
@@ -203,18 +204,21 @@ def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
     try:
         return parse_deliver_at(text, now)
     except InvalidDeliverAt as failure:
-        if asks_for_no_wait(text, now):
+        if asks_for_no_wait(text, now):  # For example a placeholder such as `-1`, or a past time in another format.
             return None
         raise invalid(location, str(failure)) from None
 
 
 async def _publish(request: Request, new: NewMessage, application: ApplicationIn | None) -> tuple[Client, Published]:
-    """Store the message, and return a client in its application. If that is missing, create it from `application`."""
+    """Store the message in the path's application, and return the result with a client that acts for the application.
+
+    If the application does not exist, create it from the body's `application`.
+    """
     try:
         return await _publish_in(await request.application(cached=True), new)
     except ProblemError as failure:
-        is_missing = failure.problem is NO_SUCH_APPLICATION and application is not None
-        if not is_missing and failure.problem is not CUSTOMER_CHANGED:
+        must_create = failure.problem is NO_SUCH_APPLICATION and application is not None
+        if not must_create and failure.problem is not CUSTOMER_CHANGED:
             raise
     # Nothing was stored. The application does not exist, or the cached one is outdated.
     return await _publish_in(await find_or_create(request, application), new)
