@@ -25,8 +25,9 @@ class ReceiverCredentials:
     token_url: str | None = None
     client_secret: Secret | None = None
     token_params: dict[str, str] = field(default_factory=dict)
+    # Whether the `Authorization` header came from the `user:password@` of a URL given to the Svix-compatible API.
     has_url_credentials: bool = False
-    # The secret fields of each object in `EndpointConfig.credentials`.
+    # The secret fields of each of the transport's credential objects, such as `aws`, in `EndpointConfig.credentials`.
     secrets: dict[str, dict[str, Secret]] = field(default_factory=dict)
 
 
@@ -56,16 +57,17 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
     if oauth2:
         params = dict.fromkeys(oauth2.params, MASK)
         oauth2 = replace(oauth2, token_url=mask_url(oauth2.token_url), client_secret=MASKED_SECRET, params=params)
-    declared = {
+    transport_credentials = {
         name: replace(credential, secrets=dict.fromkeys(credential.secrets, MASKED_SECRET))
         for name, credential in config.credentials.items()
     }
     headers = dict.fromkeys(config.headers, MASK)
-    return replace(config, url=url, headers=headers, tls=tls, oauth2=oauth2, credentials=declared), credentials
+    masked = replace(config, url=url, headers=headers, tls=tls, oauth2=oauth2, credentials=transport_credentials)
+    return masked, credentials
 
 
 def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials) -> EndpointConfig:
-    """Reverse `split_credentials`. Values that are not masked stay, because 0.1.0 may have stored them."""
+    """Reverse `split_credentials`. Keep an unmasked URL or header, which Relay 0.1.0 may have stored."""
     url = credentials.url if credentials.url and MASK in masked.url else masked.url
     headers = {
         name: credentials.headers.get(name, MASK) if value == MASK else value for name, value in masked.headers.items()
@@ -80,7 +82,7 @@ def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials
             client_secret=credentials.client_secret,
             params=credentials.token_params,
         )
-    declared = {
+    transport_credentials = {
         name: replace(credential, secrets=credentials.secrets.get(name, credential.secrets))
         for name, credential in masked.credentials.items()
     }
@@ -90,7 +92,7 @@ def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials
         headers=headers,
         tls=tls,
         oauth2=oauth2,
-        credentials=declared,
+        credentials=transport_credentials,
         has_url_credentials=credentials.has_url_credentials,
     )
 

@@ -62,6 +62,7 @@ def _parse_header(name: str) -> TypeHeader:
 
 def _parse_field(text: str) -> TypeField:
     if text.startswith("/"):
+        # A JSON Pointer escapes "/" as "~1", and "~" as "~0".
         path = [step.replace("~1", "/").replace("~0", "~") for step in text[1:].split("/")]
     else:
         path = text.split(".")

@@ -15,6 +15,7 @@ from functools import partial
 
 import msgspec
 
+# A JSON string, with its quotes and escapes.
 STRING_PATTERN = rb'"[^"\\]*+(?:\\.[^"\\]*+)*"'
 
 _TRAILING_CHARACTERS = re.compile(r"trailing characters \(byte (\d+)\)")
@@ -33,7 +34,7 @@ def _read_from_error(decode: Callable[[memoryview], object], text: memoryview) -
         decode(text)
     except msgspec.DecodeError as error:
         if found := _TRAILING_CHARACTERS.search(str(error)):
-            return int(found[1]) - 1
+            return int(found[1]) - 1  # The message counts bytes from 1.
     return _scan(text)
 
 

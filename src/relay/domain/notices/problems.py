@@ -1,14 +1,18 @@
 """Find the problems that a recipient of notices should hear about.
 
 Each check returns a `Finding` about one subject, such as an endpoint. A finding has a `problem`, or says that the
-problem `is_over`, or has neither, which leaves things as they are. `changes` compares findings with the recipient's
-`Memory` of earlier notices (its reports), and explains the fields of a `Problem`.
+problem `is_over`. A finding with neither is inconclusive, and leaves things as they are. A check starts with an
+inconclusive finding, whose `Kind` is the notice for the problem's end, and fills it in with `replace`.
+
+The module `changes` compares findings with the recipient's `Memory`, which has a "report" of each problem that the
+recipient was notified of. That module also explains the fields of a `Problem`.
 
 One cause gives one notice. The dead letters, retries and backlog of a failing endpoint are therefore "explained" by its
 failure, and a source that rejects its requests is not also silent. The reminders of that one problem cover the rest.
 
 A "widespread failure" affects many of an organization's customers at once, and has a notice of its own. A "producer" is
-an API key or an application source that sends events.
+an API key or an application source that sends events. A "snapshot" is a database transaction that has been open for so
+long that it slows Relay.
 """
 
 from __future__ import annotations
@@ -41,8 +45,10 @@ FAILING_TIME = timedelta(seconds=TEAM_NOTIFY_AFTER_SECONDS)
 """An endpoint is listed as failing once it has had no success for this long."""
 
 THROTTLED = "http_429"
+"""The `last_error` of an endpoint that is rate limiting Relay."""
 
 FAILING_EVENT_TIME = timedelta(hours=2)
+"""A single event is a problem once it has been failing for this long."""
 
 BACKLOG_AGE = timedelta(minutes=10)
 BACKLOG_WINDOW = timedelta(minutes=5)
@@ -53,16 +59,17 @@ LONG_BACKLOG_TIME = timedelta(minutes=30)
 """A shrinking backlog is a problem once it is this old, and is reported if it stays so for as long again."""
 
 REJECTING_TIME = timedelta(minutes=1)
+"""The longest delay of a notice about rejected requests, unless the recipient is a customer."""
 
 BACKUP_TIME = timedelta(hours=1)
-"""How long an overdue backup may take after Relay was stopped for days."""
+"""The delay of a notice about an overdue backup. It gives Relay time to make one after being stopped for days."""
 
 DISK_MARGIN = 0.8
 """Low disk space has ended once this share of the available space would be enough."""
 
 
 class Topic(StrEnum):
-    """What a finding's key starts with. The subject's ID follows."""
+    """The prefix of a finding's key, as in `backlog:ID`. For a tenant or the installation, it is the whole key."""
 
     ENDPOINT = "endpoint"
     DEAD_LETTERS = "dead_letters"
@@ -111,9 +118,13 @@ def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
 class Observer:
     """The checks for one recipient at one moment.
 
-    `delay` is how long a problem must last before its notice. `held_at` is the last time of a widespread failure in the
-    recipient's organization. If the recipient is an endpoint, that is `own_endpoint`. The lifetimes are retention
-    periods.
+    Attributes:
+        delay: How long a problem must last before its notice.
+        held_at: The last time of a widespread failure in the recipient's organization.
+        is_customer: Whether the recipient is a customer.
+        own_endpoint: The recipient, if it is an endpoint. It gets no notices about itself.
+        dead_letter_lifetime: The retention period of dead letters.
+        event_lifetime: The retention period of events.
     """
 
     memory: Memory
@@ -167,7 +178,9 @@ class Observer:
 
     def _check_disk(self, finding: Finding, disk: DiskStatus) -> Finding:
         if disk.state is DiskState.OK:
-            space = replace(disk.space, free=disk.space.free - int(disk.space.available * (1 - DISK_MARGIN)))
+            # The problem is over only if the disk would still be OK with less space and fewer days left.
+            margin_bytes = int(disk.space.available * (1 - DISK_MARGIN))
+            space = replace(disk.space, free=disk.space.free - margin_bytes)
             with_margin = DiskStatus(space, disk.days_left and disk.days_left * DISK_MARGIN)
             return replace(finding, is_over=with_margin.state is DiskState.OK)
         kind = Kind.DISK_FULL if disk.state is DiskState.FULL else Kind.DISK_LOW
@@ -184,12 +197,13 @@ class Observer:
             if self._is_in_widespread_failure(endpoint, disabled_at) and self.now < self.held_at + RECOVERY_TIME:
                 return finding
             since = min(failing_since or disabled_at, disabled_at)
-            is_worse = bool(report and report.latest != disabled_at)
-            problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_worse=is_worse)
+            was_disabled_after_notice = bool(report and report.latest != disabled_at)
+            problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_worse=was_disabled_after_notice)
         elif failing_since is None:
             return replace(finding, is_over=endpoint.is_ok)
         elif self._has_only_bad_events(endpoint, failing_since):
-            return replace(finding, is_over=bool(report and failing_since > report.sent_at))
+            has_worked_since_notice = bool(report and failing_since > report.sent_at)
+            return replace(finding, is_over=has_worked_since_notice)
         # After a widespread failure, a working endpoint still counts as failing until its next attempt.
         elif endpoint.can_fix and failed_at is not None and not self._is_in_widespread_failure(endpoint, failed_at):
             is_blocking = endpoint.blocked_since is not None
@@ -204,10 +218,10 @@ class Observer:
         return replace(finding, problem=replace(problem, grew_at=grew_at, cause=endpoint.last_error))
 
     def _has_only_bad_events(self, endpoint: WatchedEndpoint, failing_since: datetime) -> bool:
-        """Return whether the failures since an endpoint's last success are due to their events, and are no outage.
+        """Return whether the failures since an endpoint's last success are caused by the events, not by an outage.
 
-        Retries of earlier failures prove nothing. Neither does one new event, if the receiver rejected it or throttled
-        it, or is known to fail some events.
+        Failed retries of earlier failures do not show an outage. Neither does one new event, if the receiver rejected
+        it, throttled it, or is known to fail some events. The exception for one new event does not apply to customers.
         """
         if self.is_customer or not endpoint.fails_one_new_event:
             return endpoint.fails_only_retries
@@ -231,9 +245,10 @@ class Observer:
         backlog_finding = Finding(
             Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None
         )
+        # A dead letter that blocks later events has its own notice.
         is_explained = is_blocked or self.now <= explained_until
         if backlog and backlog.has_only_retries and endpoint.last_error != THROTTLED:
-            is_explained = True  # These are failing events.
+            is_explained = True  # The notice about failing events covers these retries.
         if backlog and not is_explained and (backlog.is_growing or self.now >= backlog.since + LONG_BACKLOG_TIME):
             delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
@@ -252,9 +267,11 @@ class Observer:
         """Find the events that keep failing, and the dead letters that they become. They share one notice a day."""
         dead_finding = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
         retry_finding = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
-        dead, event, report = endpoint.dead_letters, endpoint.failing_event, self.memory.open_report(retry_finding.key)
+        dead, event = endpoint.dead_letters, endpoint.failing_event
+        retry_report = self.memory.open_report(retry_finding.key)
         keeps_failing = event is not None and self.now >= event.since + FAILING_EVENT_TIME
 
+        # First, the dead letters. A problem is on hold while another notice may cover it.
         is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
         if dead and is_blocking and not self.is_customer:
             problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead, endpoint)
@@ -267,23 +284,25 @@ class Observer:
                 dead_finding, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
             )
 
+        # Then, the event that is still being retried.
+        has_new_dead_letter = retry_report and dead and dead.last_at > retry_report.sent_at
         if event and keeps_failing:
             is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(dead_finding)
             problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at, is_on_hold=is_on_hold)
             # A backlog covers the retries that wait in it.
             is_explained = has_backlog or event.last_tried_at <= explained_until
             yield retry_finding if is_explained else replace(retry_finding, problem=problem)
-        elif not (report and dead and dead.last_at > report.sent_at):  # An event that died is no good news.
+        elif not has_new_dead_letter:  # Retries that ended in a dead letter are not a recovery.
             yield replace(retry_finding, is_over=True)
         elif self._was_reported_today(retry_finding):
-            yield retry_finding  # Its report is remembered for the day.
+            yield retry_finding  # This keeps its report open, which holds back the dead letters' notice for the day.
 
     def _was_reported_today(self, finding: Finding) -> bool:
         report = self.memory.open_report(finding.key)
         return report is not None and self.now < report.sent_at + REMINDER_TIME
 
     def _outage_since(self, endpoint: WatchedEndpoint) -> datetime | None:
-        """Return since when an endpoint has failed every event, however briefly."""
+        """Return the start of an endpoint's current outage, however short it is, or None if there is none."""
         # A resumed endpoint is not reported as failing until its next attempt, which may never come.
         was_reported = self.is_customer and self.memory.open_report(Topic.ENDPOINT.key(endpoint.id)) is not None
         since = endpoint.failing_since if endpoint.last_failed_at is not None or was_reported else None
@@ -295,7 +314,7 @@ class Observer:
         return since is not None and (self.is_customer or failed_at >= since)
 
     def _is_down(self, endpoint: WatchedEndpoint) -> bool:
-        """Return whether all of an endpoint's trouble is part of a lasting failure, or follows from a user's action."""
+        """Return whether an endpoint is inactive or has a lasting outage. Either explains all of its other problems."""
         since = self._outage_since(endpoint)
         if since is None or not endpoint.is_active:
             return not endpoint.is_active
@@ -310,8 +329,8 @@ class Observer:
         if endpoint.customer is not None:
             times.append(self.held_at)
         if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):
-            # A notice covers the time until its reminder is due. Once that has passed, it covers only the time before
-            # it.
+            # A notice covers the time until the failure ended, or else until its reminder is due. Once the reminder is
+            # overdue, the notice covers only the time before it was sent.
             is_overdue = not self.is_customer and self.now >= report.sent_at + REMINDER_TIME
             times.append(report.ended_at or (report.sent_at if is_overdue else report.sent_at + REMINDER_TIME))
         return max(times)
@@ -325,16 +344,16 @@ class Observer:
         *,
         is_on_hold: bool = False,
     ) -> Iterator[Finding]:
-        """Yield the finding about some dead letters. Those up to `explained_until` are covered by another notice."""
+        """Complete and yield the finding about dead letters. Another notice covers those up to `explained_until`."""
         if letters is None:
             yield replace(finding, is_over=True)
         elif self.is_customer and letters.last_at <= self.now - MEMORY_TIME:
-            return  # They are forgotten, so that their end causes no email.
+            return  # Without a finding, old ones are forgotten, so the customer gets no email when they end.
         elif self._expire_soon(letters) and self.memory.open_report(finding.key) is None:
-            # Only a reported problem ends with a notice of its loss, so no other notice covers these any longer.
+            # Report them even if another notice covers them. Only a reported problem gets a notice that events expired.
             yield replace(finding, problem=self._dead_letter_problem(kind, letters, finding.subject))
         elif explained_until > self.now and self.memory.open_report(finding.key) is None:
-            yield finding
+            yield finding  # Another notice still covers them.
         else:
             is_on_hold = is_on_hold or letters.last_at <= explained_until
             problem = self._dead_letter_problem(kind, letters, finding.subject)
@@ -370,14 +389,16 @@ class Observer:
         finding = Finding(Topic.PRODUCERS, tenant, Kind.PRODUCER_RECOVERED, is_over=not tenant.producers)
         if self.is_customer or not tenant.producers:
             return finding
-        since, newest = max((producer.first_at, producer.id) for producer in tenant.producers)
+        # The cause is the producer that began to fail last, so another failing producer counts as a new cause.
+        since, newest_id = max((producer.first_at, producer.id) for producer in tenant.producers)
         grew_at = max(producer.last_at for producer in tenant.producers)
-        problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest))
+        problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest_id))
         return replace(finding, problem=problem)
 
     def _check_source(self, source: WatchedSource) -> Iterator[Finding]:
         """Check a vendor source for rejected requests, for events that lost their handler, and for silence."""
         key = Topic.REJECTING.key(source.id)
+        # For a customer, ignore `mismatches`: the stored requests that probably met a wrong or missing secret.
         visible = replace(source, mismatches=None) if self.is_customer else source
         rejecting = find_rejections(visible, self._rejecting_delay, self.now)
         is_over = rejecting is None and has_stopped_rejecting(source, self.memory.open_report(key))
@@ -387,11 +408,13 @@ class Observer:
         yield Finding(Topic.UNROUTED.key(source.id), source, Kind.UNROUTED_EVENTS_CLEARED, lost, is_over=lost is None)
 
         if source.expect_every_seconds is not None:
-            silent, since = Finding(Topic.SILENT.key(source.id), source, Kind.SOURCE_RESUMED), quiet_since(source)
-            report, limit = self.memory.open_report(silent.key), timedelta(seconds=source.expect_every_seconds)
-            if self.now < since + limit:
-                yield replace(silent, is_over=bool(report and report.since and since > report.since))
+            silent = Finding(Topic.SILENT.key(source.id), source, Kind.SOURCE_RESUMED)
+            since = quiet_since(source)
+            report = self.memory.open_report(silent.key)
+            if self.now < since + timedelta(seconds=source.expect_every_seconds):
+                has_resumed = bool(report and report.since and since > report.since)
+                yield replace(silent, is_over=has_resumed)
             elif rejecting and source.rejected and source.rejected.until > since:
-                yield silent
+                yield silent  # The vendor is still sending, but the source rejects its requests.
             else:
                 yield replace(silent, problem=Problem(Kind.SOURCE_SILENT, since, grew_at=self.now))

@@ -66,4 +66,5 @@ def customer_references(application: str) -> tuple[str, ...]:
 
 def customer_lookups(application: str) -> tuple[str | UidOrId, ...]:
     """Like `customer_references`, but also find a customer whose uid starts with `acct_`."""
-    return (uid_first(application), *customer_references(application)[1:])
+    _, *derived_ids = customer_references(application)
+    return (uid_first(application), *derived_ids)

@@ -33,6 +33,8 @@ _METHODS = tuple(HttpMethod)
 
 
 class _Properties(msgspec.Struct):
+    """The object that a script returned, without its payload."""
+
     method: str | None = None
     url: str | None = None
     headers: dict[str, str | int | float | bool] | None = None
@@ -71,12 +73,12 @@ def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, m
 
 
 def chooses_url(outcome: ScriptOutcome, given: ScriptInput) -> TypeGuard[Transformed]:
-    """Return whether a script changed the URL. That counts as its author's choice of URL."""
+    """Return whether a script changed the URL. The script's author then counts as having chosen the URL."""
     return isinstance(outcome, Transformed) and outcome.url != given.url
 
 
 def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed | ScriptFailure:
-    """Limit a URL that a restricted customer's script chose to public addresses.
+    """Allow only public addresses for a URL that was chosen by a restricted customer's script.
 
     A hostname's addresses are checked later, when the request is sent.
     """
@@ -88,10 +90,14 @@ def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed
 
 
 def hide_from_customer(script: Script, given: ScriptInput, outcome: ScriptOutcome) -> ScriptOutcome:
-    """Drop an error message that may quote the organization's secrets. Masking would miss a part or an encoding."""
+    """Replace the error message of an organization's script if it may quote the organization's secrets.
+
+    Masking is not enough, because the message may have only part of a secret, or an encoded one.
+    """
     if not isinstance(outcome, ScriptFailure) or script.by_customer:
         return outcome
-    if script.variables or given.params or mask_endpoint_url(given.url) != given.url or _quotes_code(script, outcome):
+    can_read_secrets = script.variables or given.params or mask_endpoint_url(given.url) != given.url
+    if can_read_secrets or _quotes_code(script, outcome):
         message = f"The provider's script failed ({outcome.kind}). The provider can test it on this event for details."
         return replace(outcome, message=message)
     return outcome
@@ -114,6 +120,7 @@ def _check_method(method: str) -> str:
 
 
 def _check_url(url: str, endpoint_url: str) -> str:
+    """Return the URL to send to. A script may change the path and the query, but not the origin."""
     if url == endpoint_url:
         return url
     new, old = parse_url(url), parse_url(endpoint_url)
@@ -137,7 +144,11 @@ def _check_headers(headers: dict[str, str | int | float | bool], given: ScriptIn
 
 
 def _encode(given: ScriptInput, body: bytes | None, content_type: str, max_bytes: int) -> tuple[bytes, str]:
-    """Return the body and its charset. Unchanged plain text keeps its bytes, even if it is a JSON string."""
+    """Return the body to send and its charset. `body` is None if the script left the payload unchanged.
+
+    `content_type` is the script's own `Content-Type` header, or empty. Unchanged plain text keeps its bytes, even if it
+    looks like a JSON string.
+    """
     payload = _check_size(given.payload if body is None else body, max_bytes)
     if not payload:
         raise _InvalidOutput("`payload` is missing; return the whole webhook object")

@@ -15,7 +15,7 @@ MAX_MESSAGE_LENGTH = 1000
 """The length at which an error message or a line of `console.log` is cut."""
 
 PLACEHOLDER_CODE = "function handler(webhook) {\n  // No code has been set yet.\n  return webhook;\n}"
-"""The code of a transformation that Svix's API configured without any. Dispatchers do not run it."""
+"""Stands in for the code if Svix's API sets up a transformation without code. Dispatchers do not run it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +25,7 @@ class Script:
     code: str = field(repr=False)
     variables: Mapping[str, str] = field(default_factory=dict, repr=False)
     by_customer: bool = False
-    """A customer's script runs only in a confined worker, and never shares one with an organization's script."""
+    """A customer's script runs only in a confined worker process, which never runs an organization's script."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
