@@ -21,8 +21,9 @@ SYSTEM_CAS = "system"
 class _Parameter:
     """A libpq parameter and its environment variable.
 
-    `honored` and `ignored` are regular expressions for its values. An empty one matches no value, because empty
-    parameters are dropped first. Any other value is rejected with `remedy`.
+    `honored` is a regular expression for the values that Relay supports, and `ignored` is one for the values that only
+    cause a warning. Any other value is rejected with `remedy`. An empty expression matches nothing, because parameters
+    with empty values are dropped first.
     """
 
     variable: str | None = None
@@ -32,11 +33,11 @@ class _Parameter:
 
 
 def _one_of(variable: str | None, *values: str) -> _Parameter:
-    return _Parameter(variable, "|".join(map(re.escape, values)), remedy=f"use one of {', '.join(values)}")
+    return _Parameter(variable, honored="|".join(map(re.escape, values)), remedy=f"use one of {', '.join(values)}")
 
 
 def _number(variable: str | None = None) -> _Parameter:
-    return _Parameter(variable, "-?[0-9]{1,9}", remedy="use an integer")
+    return _Parameter(variable, honored="-?[0-9]{1,9}", remedy="use an integer")
 
 
 _VERIFY = "remove it, and use sslmode=verify-full to authenticate the server"
@@ -62,10 +63,10 @@ LIBPQ_PARAMETERS: Mapping[str, _Parameter] = {
     "target_session_attrs": _one_of(
         "PGTARGETSESSIONATTRS", "any", "primary", "standby", "prefer-standby", "read-write", "read-only"
     ),
-    "load_balance_hosts": _Parameter("PGLOADBALANCEHOSTS", "disable", "random"),
-    "application_name": _Parameter("PGAPPNAME", "", ".*"),
+    "load_balance_hosts": _Parameter("PGLOADBALANCEHOSTS", honored="disable", ignored="random"),
+    "application_name": _Parameter("PGAPPNAME", honored="", ignored=".*"),
     "fallback_application_name": _Parameter(),
-    "client_encoding": _Parameter("PGCLIENTENCODING", "(?i:utf-?8)", ".*"),
+    "client_encoding": _Parameter("PGCLIENTENCODING", honored="(?i:utf-?8)", ignored=".*"),
     "replication": _Parameter(honored="(?i:0|false|off|no)"),
     "min_protocol_version": _one_of("PGMINPROTOCOLVERSION", "3.0"),
     "max_protocol_version": _one_of("PGMAXPROTOCOLVERSION", "3.0", "3.2", "latest"),
@@ -76,18 +77,20 @@ LIBPQ_PARAMETERS: Mapping[str, _Parameter] = {
     "sslkey": _Parameter("PGSSLKEY"),
     "sslpassword": _Parameter(),
     "sslcrl": _Parameter("PGSSLCRL"),
-    "sslcrldir": _Parameter("PGSSLCRLDIR", "", remedy="put the revocation lists in one file, and name it in sslcrl"),
-    "sslcertmode": _Parameter("PGSSLCERTMODE", "allow"),
-    "sslsni": _Parameter("PGSSLSNI", "1"),
-    "sslcompression": _Parameter("PGSSLCOMPRESSION", "0", "1"),
+    "sslcrldir": _Parameter(
+        "PGSSLCRLDIR", honored="", remedy="put the revocation lists in one file, and name it in sslcrl"
+    ),
+    "sslcertmode": _Parameter("PGSSLCERTMODE", honored="allow"),
+    "sslsni": _Parameter("PGSSLSNI", honored="1"),
+    "sslcompression": _Parameter("PGSSLCOMPRESSION", honored="0", ignored="1"),
     "sslkeylogfile": _Parameter(honored="", ignored=".*"),
     "ssl_min_protocol_version": _one_of("PGSSLMINPROTOCOLVERSION", *_TLS_VERSIONS),
     "ssl_max_protocol_version": _one_of("PGSSLMAXPROTOCOLVERSION", *_TLS_VERSIONS),
-    "channel_binding": _Parameter("PGCHANNELBINDING", "disable|require", "prefer"),
-    "require_auth": _Parameter("PGREQUIREAUTH", "", remedy=_VERIFY),
-    "requirepeer": _Parameter("PGREQUIREPEER", "", remedy="remove it, and restrict the socket's directory"),
-    "gssencmode": _Parameter("PGGSSENCMODE", "disable", "prefer", _VERIFY),
-    "gssdelegation": _Parameter("PGGSSDELEGATION", "0", "1"),
+    "channel_binding": _Parameter("PGCHANNELBINDING", honored="disable|require", ignored="prefer"),
+    "require_auth": _Parameter("PGREQUIREAUTH", honored="", remedy=_VERIFY),
+    "requirepeer": _Parameter("PGREQUIREPEER", honored="", remedy="remove it, and restrict the socket's directory"),
+    "gssencmode": _Parameter("PGGSSENCMODE", honored="disable", ignored="prefer", remedy=_VERIFY),
+    "gssdelegation": _Parameter("PGGSSDELEGATION", honored="0", ignored="1"),
     "gsslib": _one_of("PGGSSLIB", "gssapi", "sspi"),
     "krbsrvname": _Parameter("PGKRBSRVNAME"),
     "scram_client_key": _PASSWORD_ONLY,
@@ -106,7 +109,7 @@ _OTHER_DRIVERS: Mapping[str, _Parameter] = {
         ("statement_cache_size", "prepared_statement_cache_size", "uselibpqcompat", "workaround"), _IGNORED
     ),
 }
-"""Parameters that providers add for Prisma, SQLAlchemy and node-postgres."""
+"""Parameters that database hosting providers add to their URLs for Prisma, SQLAlchemy and node-postgres."""
 
 _SERVER_SETTING = re.compile(r"(?!ssl|tls|gss|channel|require|.*passw)[a-z_][a-z0-9_.]{0,127}", re.IGNORECASE)
 """An unknown name in a URL's query that is sent to the server as a setting, such as `search_path`.
@@ -147,9 +150,8 @@ def parse_conninfo(text: str) -> ConnectionInfo:
         else:
             raise InvalidConninfo(f"sets {name} to a value that Relay does not support: {rule.remedy}")
     addresses = _addresses(parameters)
-    warnings += _apply_implied_sslmode(
-        parameters, has_socket=any(host and host.startswith("/") for host, _ in addresses)
-    )
+    has_socket = any(host and host.startswith("/") for host, _ in addresses)
+    warnings += _apply_implied_sslmode(parameters, has_socket=has_socket)
     if "hostaddr" in parameters and "host" in parameters and parameters.get("sslmode") == "verify-full":
         raise InvalidConninfo("sets both host and hostaddr, so Relay cannot verify the hostname: remove hostaddr")
     return ConnectionInfo(addresses, parameters, settings, tuple(warnings))
@@ -159,6 +161,7 @@ def _check_server_setting(name: str, *, in_url: bool) -> None:
     if not in_url:  # The name is not shown, because it could be the second word of a password.
         raise InvalidConninfo("has an unknown keyword: check the spelling, and put values with spaces in single quotes")
     if not _SERVER_SETTING.fullmatch(name):
+        # This name could also be part of a password, so show it only if it looks like a security parameter.
         shown = f" {name}" if re.fullmatch(r"(?i)(ssl|tls|gss|channel|require)\w{0,30}", name) else ""
         raise InvalidConninfo(f"has an unknown parameter{shown}: use libpq's names, such as sslmode and password")
 
@@ -181,10 +184,14 @@ def _addresses(parameters: Mapping[str, str]) -> tuple[tuple[str | None, int | N
 
 
 def _apply_implied_sslmode(parameters: dict[str, str], *, has_socket: bool) -> list[str]:
-    """Raise `sslmode` to the level that the other parameters imply, and return any warnings."""
+    """Change `sslmode` in place to the level that the other parameters imply, and return any warnings."""
     warnings = []
-    if parameters.get("sslrootcert") == SYSTEM_CAS and parameters.setdefault("sslmode", "verify-full") != "verify-full":
-        raise InvalidConninfo("sets sslrootcert=system, which requires sslmode=verify-full: change or remove sslmode")
+    if parameters.get("sslrootcert") == SYSTEM_CAS:
+        parameters.setdefault("sslmode", "verify-full")
+        if parameters["sslmode"] != "verify-full":
+            raise InvalidConninfo(
+                "sets sslrootcert=system, which requires sslmode=verify-full: change or remove sslmode"
+            )
     mode = parameters.get("sslmode", "prefer")
     if parameters.get("channel_binding") == "require":
         # The driver has no channel binding. Verifying the certificate and hostname also stops a man in the middle.

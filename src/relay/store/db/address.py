@@ -100,6 +100,7 @@ async def _dial_pooler(info: ConnectionInfo, **arguments: Any) -> asyncpg.Connec
 
 
 async def _connect_first(info: ConnectionInfo, dial: Dial, arguments: Mapping[str, Any]) -> asyncpg.Connection:
+    """Race the hosts, with staggered starts. Return the first connection, or raise the most useful error."""
     hosts = [replace(info, addresses=(address,)) for address in info.addresses]
     failures: list[Exception] = []
     attempts: set[asyncio.Task[asyncpg.Connection]] = set()

@@ -17,7 +17,7 @@ BATCH = 500
 """The approximate number of rows that one step deletes from a table."""
 
 SETTLE_SECONDS = 60.0
-"""How long after a deletion a last step looks for rows from transactions that were already in progress."""
+"""The delay between a deletion and its last step, which removes rows from transactions that were still in progress."""
 
 
 class CustomerDeletions:
@@ -27,7 +27,10 @@ class CustomerDeletions:
         self._database = database
 
     async def start(self, tenant: str, author: AuditActor | None = None) -> None:
-        """Remove a customer with its endpoints and credentials, and queue its data. Can raise `NoSuchTenant`."""
+        """Remove a customer with its endpoints and credentials, and queue the deletion of its data.
+
+        Can raise `NoSuchTenant`.
+        """
         async with self._database.transaction() as connection:
             removed = await on(connection).fetch_one("remove_customer", tenant)
             if removed is None:

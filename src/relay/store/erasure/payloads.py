@@ -70,7 +70,8 @@ class ErasureStore:
     ) -> tuple[Erasure, int]:
         """Create an erasure and take its first step. Return it with the number of receipts that closed.
 
-        The erasure belongs to `tenant`, which is also the default for `covers`.
+        The erasure belongs to `tenant`, which is also the default for `covers`. `AllTenants` covers an organization
+        with its customers, or every tenant if it names no organization.
         """
         if isinstance(covers, AllTenants):
             covered_tenant, with_customers = covers.organization, True

@@ -1,6 +1,6 @@
 """Read the facts that explain why an event was not delivered, beyond those in its receipt and deliveries.
 
-A delivery has the turn if it is first in its ordering key, so that the key's other deliveries wait for it.
+The "head" of an ordering key is its first delivery, for which the key's other deliveries wait.
 """
 
 from __future__ import annotations
@@ -26,6 +26,10 @@ from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.health import PRESENT_SECONDS
 
+# The column prefixes of an endpoint's two subscriptions: the one that it had when an event skipped it, and today's.
+_PAST = ""
+_CURRENT = "current_"
+
 
 class LastAttempt(NamedTuple):
     """A delivery's latest recorded attempt. A late one ended after its lease, and had no effect on the delivery."""
@@ -48,8 +52,8 @@ class DeliveryEvidence:
     Attributes:
         skips: Whether the endpoint's `when_disabled` is `skip`.
         failed_internally: Whether the latest try failed inside Relay, which may leave no attempt on record.
-        awaits_dead_letter: Whether a dead letter has the turn on the delivery's ordering key.
-        awaited_until: The end of the planned wait of the delivery that has that turn, if it is still ahead.
+        awaits_dead_letter: Whether the head of the delivery's ordering key is a dead letter.
+        awaited_until: The time for which that head is scheduled, if it is in the future.
         is_replaceable: Whether `latest_only` applies to the delivery, so that it can replace or be replaced.
         awaits_recovery: Whether a recovery holds the endpoint's ordered deliveries.
     """
@@ -76,7 +80,7 @@ class SkippedEndpoint(NamedTuple):
         state: Its current state.
         disabled_at: The start of the period in which the event skipped it, if Relay still has that period.
         is_subscribed: Whether the event also matches its current subscription, apart from a payload version.
-        is_recoverable: Whether Relay had disabled it, and no person keeps it stopped now.
+        is_recoverable: Whether Relay had disabled it, and no user has it paused or disabled now.
     """
 
     endpoint_id: UUID
@@ -119,7 +123,8 @@ async def read_skipped(
 ) -> tuple[SkippedEndpoint, ...]:
     """Return the endpoints that a receipt's event skipped, and to which no replay has sent it since.
 
-    An erased event has none, because it can no longer be matched or replayed. Neither has a test or a notice.
+    An erased event has none, because it can no longer be matched or replayed. Tests and notices have none either.
+    `rules_version` is the version of the routing rules that routed the event. Endpoints in `routed_to` are omitted.
     """
     patterns = list(matching_patterns(event_type))
     rows = await on(connection).fetch("skipped_subscriptions", tenant, rules_version, patterns, routed_to)
@@ -137,23 +142,24 @@ async def read_skipped(
 async def _match_skipped(
     rows: Collection[asyncpg.Record], tenant: str, patterns: list[str], event: FilterInput | None
 ) -> tuple[SkippedEndpoint, ...]:
+    """Return the endpoints in `rows` whose subscription matched the event when it skipped them."""
     if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX) or TEST_MARK in event.forwarded:
-        return ()
+        return ()  # The event was erased, or is a test.
     if is_notice(event.type, event.source):
         return ()
 
-    # Each endpoint has up to two rules: the one that it had when the event skipped it, and its current one. The columns
-    # of the current rule have the prefix `current_`.
+    # Each endpoint has up to two rules: a past one and a current one. They are keyed by row index and column prefix.
     rules: dict[tuple[int, str], Rule] = {}
     for index, row in enumerate(rows):
-        for prefix in ("", "current_"):
+        for prefix in (_PAST, _CURRENT):
             types, *conditions = (row[prefix + column] for column in ("event_types", "filter", "channels", "source"))
             if set(patterns).isdisjoint(types):
                 break
             rules[index, prefix] = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), *conditions)
-    accepted = set(compress(rules, await apply_rules(list(rules.values()), event)))
+    verdicts = await apply_rules(list(rules.values()), event)
+    accepted = set(compress(rules, verdicts))  # The keys of the rules that match the event.
     return tuple(
-        read_row(row, SkippedEndpoint, is_subscribed=(index, "current_") in accepted)
+        read_row(row, SkippedEndpoint, is_subscribed=(index, _CURRENT) in accepted)
         for index, row in enumerate(rows)
-        if (index, "") in accepted
+        if (index, _PAST) in accepted
     )

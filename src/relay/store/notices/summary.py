@@ -1,4 +1,4 @@
-"""Read the open problems by the rules of notices, whether or not anyone receives those.
+"""Read the current problems that notices would report, even for tenants that have no recipients of notices.
 
 In this module, a subject is an endpoint or a source that may have a problem.
 """
@@ -18,10 +18,13 @@ from relay.store.notices.problems import ProblemStore
 
 MAX_SUBJECTS = 500
 FEW_SUBJECTS = 50
-"""Checking this many is cheaper than a search of the installation, which other tenants' outages slow down."""
+"""If a standard tenant has at most this many subjects, all of them are checked.
+
+That is cheaper than searching the installation for likely problems, which is slow during other tenants' outages.
+"""
 
 _ANY_AGE = timedelta(days=36_500)
-"""Old dead letters start no notice, but stay listed."""
+"""The maximum age of dead letters to search for. Old ones cause no new notice, but must still be listed."""
 
 
 class ProblemReader:
@@ -43,10 +46,15 @@ class ProblemReader:
         return summarize(tenants.values(), rows[0]["at"], is_complete=len(rows) <= MAX_SUBJECTS)
 
     async def _find_subjects(self, tenant: str | None) -> list[asyncpg.Record]:
+        """Return rows of `tenant`, `subject` and the current time, `at`. A null subject stands for the tenant itself.
+
+        A row beyond `MAX_SUBJECTS` shows that the list is incomplete.
+        """
         database = self._database
-        kind = tenant and await database.fetch_value("read_tenant_kind", tenant)
+        kind = await database.fetch_value("read_tenant_kind", tenant) if tenant else None
         if kind and kind != TenantKind.ORGANIZATION:
             rows = await database.fetch("list_own_subjects", tenant, MAX_SUBJECTS + 1)
+            # The search below covers only top-level tenants, so it cannot serve a customer.
             if kind == TenantKind.CUSTOMER or len(rows) <= FEW_SUBJECTS:
                 return rows
         return await database.fetch("find_problem_subjects", tenant, _ANY_AGE, BACKLOG_AGE, MAX_SUBJECTS + 1)

@@ -25,7 +25,7 @@ from relay.store.db.paging import Page, scan_page
 from relay.store.svix.messages import Selection, receipts_if_few
 
 WINDOWS = (200, 1_000, 5_000, 20_000)
-"""The sizes of the successive batches that are read to fill one page. A "window" is about this many deliveries."""
+"""The sizes of the successive batches that are read to fill one page. Each size, or "window", counts deliveries."""
 
 ERASED_RESPONSE = "EXPUNGED"
 
@@ -34,14 +34,14 @@ _MARGIN = timedelta(minutes=2)
 created and claimed. A delivery with a longer gap is irregular."""
 
 _MILLISECOND = timedelta(milliseconds=1)
-_LAST_MS = 1 << 47  # An ID can hold a later time than `datetime` can.
+_LAST_MS = 1 << 47  # The cap on the time in an ID, which could otherwise overflow `datetime`.
 
 
 @dataclass(frozen=True, slots=True)
 class AttemptFilter:
     """The attempts to list. It needs a receipt, an endpoint or both.
 
-    `status_class` is a multiple of 100, and 0 selects attempts without a response.
+    `status_class` is a multiple of 100, such as 500 for all 5xx responses. 0 selects attempts without a response.
     """
 
     receipt: UUID | None = None
@@ -94,6 +94,7 @@ class AttemptStore:
             receipts = await receipts_if_few(self._database, tenant, selection.types)
         else:
             receipts = [wanted.receipt]
+        # `scan_page` calls `scan` for each batch until the page is full. It handles only IDs, so attempts go here.
         found: dict[UUID, Attempt] = {}
 
         async def scan(cursor: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
@@ -113,8 +114,8 @@ class AttemptStore:
     async def _end_of_batch(self, remaining: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
         """Return the ID at which to end a batch of about `window` deliveries, or None if fewer remain.
 
-        A batch excludes both of its bounds, so its end must not be an attempt's ID. The end is therefore the lowest
-        possible ID of a millisecond.
+        A batch excludes both of its bounds, so its end must not be an attempt's ID, or that attempt would be skipped.
+        The end is therefore the lowest possible ID of a millisecond (`ids.first_at`), whose random bits are all zero.
         """
         # Leave out the first and last millisecond, so that the end is strictly inside the remaining range.
         since, until = _time_of(remaining.low) + _MILLISECOND, _time_of(remaining.high) - _MILLISECOND
@@ -138,6 +139,8 @@ class AttemptStore:
     async def _read(
         self, tenant: str, batch: Selection, wanted: AttemptFilter, receipts: Sequence[UUID] | None
     ) -> Sequence[Attempt]:
+        """Read a batch's attempts. If `receipts` is given, read only the attempts of those events."""
+        # The time in an ID is rounded down, so the period extends to the end of the last millisecond.
         since, until = _time_of(batch.low), _time_of(batch.high) + _MILLISECOND
         return await self._database.fetch(
             "list_attempts",

@@ -23,10 +23,10 @@ _PUBLIC = 0
 """The OID that stands for PUBLIC in a list of grants."""
 
 _PUBLIC_FUNCTION = "passes_upgrade_fence"
-"""The planner calls this function for every role that reads a table."""
+"""The function that is never closed, because the planner calls it for every role that reads a table."""
 
-# A partition or a column's sequence goes by the name of its table. The last column says whether a grant on the object
-# alone can give access to data.
+# The OID, kind and name of each table, view, sequence and function in the schema. A partition or a column's sequence
+# gets the kind and name of its table. The last column says whether a grant on the object alone can give access to data.
 _OBJECTS = """
 select c.oid, case t.relkind when 'v' then 'view' when 'S' then 'sequence' else 'table' end, t.relname, true
 from pg_class c
@@ -40,6 +40,7 @@ union all
 select oid, 'function', proname, prosecdef from pg_proc
 where pronamespace = (select oid from pg_namespace where nspname = current_schema()) and prokind = 'f'"""
 
+# The roles, other than the owner, that have a grant on any of the given tables or on one of their columns.
 _GRANTEES = """
 select distinct g.grantee, case g.grantee when 0 then 'PUBLIC' else g.grantee::regrole::text end as name
 from pg_class c,
@@ -47,10 +48,12 @@ from pg_class c,
      aclexplode(a.acl) g
 where c.oid = any ($1::oid[]) and g.grantee <> c.relowner order by name"""
 
+# The names of the given tables that the current role owns, separated by commas.
 _TABLE_LIST = """
 select string_agg(oid::regclass::text, ', ') from pg_class
 where oid = any ($1::oid[]) and pg_has_role(relowner, 'usage')"""
 
+# The same for the given functions that one of the web roles ($2) can call, except the function named $3.
 _FUNCTION_LIST = """
 select string_agg(oid::regprocedure::text, ', ') from pg_proc
 where oid = any ($1::oid[]) and proname <> $3 and pg_has_role(proowner, 'usage')
@@ -70,10 +73,10 @@ where exists (select from pg_class c
 async def closing_new_objects(connection: Connection, *, with_others: bool = False) -> AsyncIterator[None]:
     """Close the objects of Relay that the block creates. Use it inside a transaction.
 
-    `with_others` adds the block's other tables, views and `security definer` functions.
+    With `with_others`, also close the new tables, views and `security definer` functions that are not Relay's.
     """
     if not await _web_roles(connection) and not await connection.fetchval("select count(*) from pg_default_acl"):
-        yield
+        yield  # There are no web roles and no default privileges, so nothing needs closing.
         return
     before = await _objects(connection, with_others=with_others)
     yield
@@ -82,7 +85,7 @@ async def closing_new_objects(connection: Connection, *, with_others: bool = Fal
 
 
 async def revoke_web_access(database: Database) -> None:
-    """Close all of Relay's existing objects that the role owns."""
+    """Close all of Relay's existing objects that the current role owns."""
     async with database.transaction() as connection:
         await _close(connection, await _objects(connection) - await foreign_overloads(connection))
 
@@ -102,18 +105,19 @@ async def describe_web_access(database: Database) -> str | None:
 
 async def other_grantees(connection: Connection) -> list[str]:
     """Return the quoted names of the roles with a grant on Relay's tables, except the owner, PUBLIC and web roles."""
-    closed = {_PUBLIC, *await _web_roles(connection)}
-    return [name for oid, name in await connection.fetch(_GRANTEES, await _objects(connection)) if oid not in closed]
+    excluded = {_PUBLIC, *await _web_roles(connection)}
+    grantees = await connection.fetch(_GRANTEES, await _objects(connection))
+    return [name for oid, name in grantees if oid not in excluded]
 
 
 async def _close(connection: Connection, objects: set[int]) -> None:
     web_roles = await _web_roles(connection)
-    closed = ", ".join(["public", *web_roles.values()])
+    revoked_roles = ", ".join(["public", *web_roles.values()])
     if tables := await connection.fetchval(_TABLE_LIST, objects):
-        await connection.execute(f"revoke all on {tables} from {closed} cascade")
+        await connection.execute(f"revoke all on {tables} from {revoked_roles} cascade")
     if functions := await connection.fetchval(_FUNCTION_LIST, objects, list(web_roles), _PUBLIC_FUNCTION):
         callers = ", ".join(["pg_read_all_data", "pg_write_all_data", *await other_grantees(connection)])
-        await connection.execute(f"revoke all on function {functions} from {closed} cascade")
+        await connection.execute(f"revoke all on function {functions} from {revoked_roles} cascade")
         await connection.execute(f"grant execute on function {functions} to {callers}")
 
 
@@ -131,5 +135,5 @@ async def _web_roles(connection: Connection) -> dict[int, str]:
 
 @cache
 def _web_roles_query() -> str:
-    """Return the body of `web_roles`, because the function is installed only with the last migration."""
+    """Return the body of the SQL function `web_roles`. The function itself exists only after the last migration."""
     return function_sources()["web_roles"].split("$$")[1]
