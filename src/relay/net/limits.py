@@ -24,6 +24,7 @@ class ResolverLimits:
     """How long a failed lookup is cached."""
     max_cached: int = 16_384
     max_lookups: int = 4_096
+    """Maximum number of lookups in progress. Further ones fail at once."""
     servers: tuple[str, ...] = ()
     """DNS servers (`address` or `address:port`) to use instead of the system's."""
 
@@ -67,8 +68,8 @@ class SendLimits:
     """If a timeout check runs this late, the process has stalled, and endpoints are not blamed for timeouts."""
     busy_seconds: float = 0.005
     """Maximum time spent handling ready sockets in one event loop iteration."""
-    # libcurl scans its whole DNS cache after every request, so this is the shortest time that its clock can measure
-    # reliably.
+    # libcurl scans its whole DNS cache after every request, so the cache should stay small. This is the shortest time
+    # that libcurl's clock can measure reliably.
     pinned_seconds: int = 2
     """How long libcurl caches the IP addresses that Relay resolved."""
 

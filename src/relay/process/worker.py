@@ -43,6 +43,7 @@ GC_THRESHOLD = 20_000
 
 
 def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -> int:
+    """Run `body`, the role's entry point, until the worker stops. Return the process's exit status."""
     options = _parse_options(role, arguments)
     control_socket = ControlSocket(options.control)
     # The parent handles Ctrl-C, even if the signal is sent to the whole process group.
@@ -91,6 +92,7 @@ def log_crash(role: Role) -> None:
 def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog=f"python -m {role.module}", description="Internal command that Relay starts.")
     parser.add_argument("--slot", type=int, required=True)
+    # These two are inherited file descriptors: the listening socket, and the control socket to the parent.
     parser.add_argument("--listen", type=int, required=True)
     parser.add_argument("--control", type=int, required=True)
     parser.add_argument("--metrics-dir", type=Path)
@@ -99,16 +101,16 @@ def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Name
 
 async def _run_worker(
     body: WorkerMain,
-    limits: ShutdownTimeouts,
+    timeouts: ShutdownTimeouts,
     settings: Settings,
     options: argparse.Namespace,
     control_socket: ControlSocket,
     log_writer: LogHandler,
 ) -> None:
-    shutdown = Shutdown(limits.delay)
+    shutdown = Shutdown(timeouts.delay)
     loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, shutdown.begin)
-    control_socket.watch(lambda: _on_parent_exit(loop, shutdown, limits, log_writer))
+    control_socket.watch(lambda: _on_parent_exit(loop, shutdown, timeouts, log_writer))
     _send_heartbeats(loop, control_socket)
     listener = socket.socket(fileno=options.listen)
     # uvloop passes every inheritable descriptor to a child, and a sandbox process would then hold the port.
@@ -118,7 +120,7 @@ async def _run_worker(
             settings=settings,
             listener=listener,
             slot=None if options.metrics_dir is None else MetricsSlot(options.metrics_dir, options.slot),
-            drain_seconds=limits.drain,
+            drain_seconds=timeouts.drain,
             leaving=shutdown.leaving,
             stop=shutdown.stop,
             close_listener=shutdown.close_listener,
@@ -129,8 +131,10 @@ async def _run_worker(
 
 
 class Shutdown:
-    """A worker's shutdown events. Setting `leaving` makes readiness checks fail, and `stop` is set `delay_seconds`
-    later.
+    """The events that signal the stages of a worker's shutdown.
+
+    `leaving` makes readiness checks fail. `stop` follows `delay_seconds` later. `close_listener` asks the worker to
+    free its port. It is set at once if the parent has exited, because a new parent needs the port.
     """
 
     def __init__(self, delay_seconds: float) -> None:
@@ -176,11 +180,11 @@ def _send_heartbeats(loop: asyncio.AbstractEventLoop, control_socket: ControlSoc
 
 
 def _on_parent_exit(
-    loop: asyncio.AbstractEventLoop, shutdown: Shutdown, limits: ShutdownTimeouts, log_writer: LogHandler
+    loop: asyncio.AbstractEventLoop, shutdown: Shutdown, timeouts: ShutdownTimeouts, log_writer: LogHandler
 ) -> None:
     """Stop the worker after its parent process has exited, and force an exit if the stop timeout passes."""
     with contextlib.suppress(RuntimeError):  # The loop is already closed.
         loop.call_soon_threadsafe(shutdown.stop_as_orphan)
-    time.sleep(limits.stop)
+    time.sleep(timeouts.stop)
     log_writer.flush()
     os._exit(EXIT_CRASHED)

@@ -13,7 +13,7 @@ from relay.services.fields import Text, request_config
 from relay.services.request_model import RequestModel
 
 # The fields that only an endpoint has, or for which it has its own choices.
-_SENDING: dict[str, Any] = {
+_ENDPOINT_FIELDS: dict[str, Any] = {
     field.name: Field(None, description=field.help, json_schema_extra={"enum": [*field.choices]})
     for field in ENDPOINT_HMAC_FIELDS
 }
@@ -53,8 +53,8 @@ class SourceHmac(RequestModel):
 class EndpointHmac(SourceHmac):
     """Your own signature format. It has a source's fields, and three that only a sender needs."""
 
-    algorithm: Text | None = _SENDING["algorithm"]
-    encoding: Text | None = _SENDING["encoding"]
-    timestamp_format: Text | None = _SENDING["timestamp_format"]
-    timestamp_header_format: Text | None = _SENDING["timestamp_header_format"]
-    rotation: Text | None = _SENDING["rotation"]
+    algorithm: Text | None = _ENDPOINT_FIELDS["algorithm"]
+    encoding: Text | None = _ENDPOINT_FIELDS["encoding"]
+    timestamp_format: Text | None = _ENDPOINT_FIELDS["timestamp_format"]
+    timestamp_header_format: Text | None = _ENDPOINT_FIELDS["timestamp_header_format"]
+    rotation: Text | None = _ENDPOINT_FIELDS["rotation"]

@@ -21,7 +21,8 @@ async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> Re
     with suppress(StoreUnavailable):  # The database check reports a volume that is gone.
         if (disk := deps.disk.cached_status()) is not None and disk.state is not DiskState.OK:
             warnings.append(f"{TITLES[disk.state]}.")
-            # Load balancers must keep the gateway, because pull consumers and the console still need it.
+            # With `ingest_only`, a full disk fails no check. Load balancers must keep sending requests to the gateway,
+            # because pull consumers and the console still need it.
             if disk.state is DiskState.FULL and not ingest_only:
                 checks["disk"] = TITLES[disk.state].lower()
     ready = all(result == OK for result in checks.values())

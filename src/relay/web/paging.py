@@ -82,6 +82,7 @@ class Paginator(Generic[P]):
             padding = b"=" * (-len(text) % 4)
             raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + padding)
             prefix = self._prefix()
+            # Encoding it again rejects a cursor that was too long, or had characters that the decoder skips.
             if _encode(raw) == text and raw.startswith(prefix):
                 return self.codec.read(raw[len(prefix) :])
         except ValueError:

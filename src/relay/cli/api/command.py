@@ -33,8 +33,9 @@ def api_command(  # noqa: PLR0913 - optional parts of a declaration
 ) -> Callable[[Callable[..., None]], click.Command]:
     """Make a command with `--json` from a function whose first arguments are an `ApiClient` and the `Streams`.
 
-    `fields` maps request fields to the options that errors name instead. `common` and `sections` order the help.
-    With `all_tenants`, the command accepts `--tenant '*'`, and must add the client's `scope` to its queries.
+    `fields` maps each request field to its option, so that an API error names the option. `common` and `sections` order
+    the options in the help. With `all_tenants`, the command accepts `--tenant '*'`, and must add `ApiClient.scope` to
+    its query parameters.
     """
 
     def decorate(function: Callable[..., None]) -> click.Command:

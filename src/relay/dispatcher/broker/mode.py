@@ -1,7 +1,7 @@
 """Track whether deliveries arrive through the broker or by polling.
 
-The broker is used only when it works for both the consumer and the publisher. Each change of mode emits one telemetry
-event and wakes the claimer.
+The broker is used only when it works for two loops: the claimer, which consumes from it, and the publisher. Each change
+of mode emits one telemetry event and wakes the claimer.
 
 After a failure, the broker is not used for a cooldown period. The cooldown doubles, up to a maximum, if the broker
 fails again soon after recovering. Without a cooldown, a broker that accepts some commands and rejects others would
@@ -18,8 +18,10 @@ from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 PACE_SECONDS = 0.010
 """Minimum time before the publisher scans again, or a consumer retries deliveries that it could not claim."""
 
-MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
-"""Bounds of the cooldown after a broker failure, and how long the broker must work to reset the cooldown."""
+MIN_COOLDOWN_SECONDS = 1.0
+MAX_COOLDOWN_SECONDS = 60.0
+STABLE_SECONDS = 30.0
+"""How long the broker must work to reset the cooldown to its minimum."""
 
 
 class BrokerMode:
@@ -32,7 +34,8 @@ class BrokerMode:
         self._wakeup = wakeup
         self._clock = clock
         self._emit = emit
-        # The latest error of each loop for which the broker does not work. The claimer has not tried it yet.
+        # The latest error of each loop for which the broker does not work. The claimer starts with an empty error, so
+        # that the broker is not used until the claimer has tried it.
         self._errors: dict[Loop, str] = {Loop.CLAIMER: ""}
         # None until the first change of mode.
         self._active: bool | None = None
@@ -54,6 +57,7 @@ class BrokerMode:
 
     @property
     def cooldown_seconds(self) -> float:
+        """The time that is left of the cooldown."""
         return 0.0 if self.is_active else max(0.0, self._changed_at + self._cooldown - self._clock())
 
     def mark_unavailable(self, loop: Loop, reason: str) -> None:
@@ -66,7 +70,7 @@ class BrokerMode:
         else:
             doubled = max(2 * self._cooldown, self._min_cooldown_seconds)
             self._cooldown = min(doubled, MAX_COOLDOWN_SECONDS)
-        self._change(to=False)
+        self._change_mode(active=False)
 
     def mark_available(self, loop: Loop) -> None:
         """Record that the broker works for `loop` (the claimer or the publisher), or that `loop` does not need it.
@@ -76,9 +80,9 @@ class BrokerMode:
         self._errors.pop(loop, None)
         if not (self.is_active or self._errors or self.cooldown_seconds):
             self._reason = ""
-            self._change(to=True)
+            self._change_mode(active=True)
 
-    def _change(self, *, to: bool) -> None:
-        self._active, self._changed_at = to, self._clock()
-        self._emit(BrokerModeChanged(to, self._reason))
+    def _change_mode(self, *, active: bool) -> None:
+        self._active, self._changed_at = active, self._clock()
+        self._emit(BrokerModeChanged(active, self._reason))
         self._wakeup.notify()

@@ -39,6 +39,7 @@ def keep_tenant(markup: str, tenant: str | None) -> str:
     def with_tenant(found: re.Match[str]) -> str:
         return found[1] + tenant_url(found[2].replace("&amp;", "&"), tenant).replace("&", "&amp;")
 
-    # A browser replaces the query of a GET form's action with the form's fields.
+    # A browser replaces the query of a GET form's action with the form's fields, so such a form also needs a field.
     field = f'<input type="hidden" name="{TENANT}" value="{escape(tenant)}">'
-    return _GET_FORM.sub(lambda form: form[0] + field, _URL_ATTRIBUTE.sub(with_tenant, markup))
+    with_urls = _URL_ATTRIBUTE.sub(with_tenant, markup)
+    return _GET_FORM.sub(lambda form: form[0] + field, with_urls)

@@ -1,4 +1,4 @@
-"""Post items to Relay, and classify each result.
+"""Post items, which are queue messages converted to events, to Relay and classify each result.
 
 Only a receipt counts as acceptance. Only Relay's own verdict on one item, or a proxy's 413 for one item, counts as a
 rejection. Everything else is retried, so that an outage or a wrong setting cannot dead-letter a queue.

@@ -1,7 +1,7 @@
 """Read from the API for one tool call. This is the tools' only access to Relay, and it sends only GET requests.
 
-The reader passes the endpoint URLs and source tokens that it sees to `redactor`, which learns them: it masks those
-secrets in any text that the tool returns later.
+`Reader.redactor` masks secrets in the tool's output. To "learn" a secret is to register it with the redactor.
+The reader learns the endpoint URLs and source tokens that it sees, so they are masked in any text returned later.
 """
 
 from __future__ import annotations
@@ -30,6 +30,7 @@ Response = TypeVar("Response")
 """The type of a response, which the caller states by annotating the result."""
 
 TENANT_ERRORS = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.UNPROCESSABLE_ENTITY)
+"""The statuses with which the API may reject a request for all tenants."""
 
 
 class Reader:
@@ -39,6 +40,7 @@ class Reader:
         self._relay = relay
         self.tenant = tenant
         self.redactor = redactor
+        # Caches by tenant. `_endpoints` has only the first page.
         self._endpoints: dict[str | None, list[EndpointShown]] = {}
         self._tenants: dict[str, TenantShown | None] = {}
         if tenant is not None:
@@ -50,7 +52,10 @@ class Reader:
         return response
 
     def list_everywhere(self, path: str, **query: str | int | None) -> Response:  # type: ignore[type-var] # see `Response`
-        """Return a page that includes an organization's customers, or every tenant if an operator selected none."""
+        """Return a page from all tenants that the key can read, or from the current tenant if the API rejects that.
+
+        An organization also gets its customers' items. An operator that selected no tenant gets every tenant's.
+        """
         try:
             return self.get(path, **query, tenant=ALL_TENANTS)
         except ApiError as error:
@@ -59,19 +64,20 @@ class Reader:
         return self.get(path, **query)  # If the tenant was not the cause, this fails too.
 
     def receipt(self, receipt_id: str) -> ReceiptDetail:
-        """Return a receipt, continue in its tenant, and learn the tokens in its query."""
+        """Return a receipt, switch to its tenant, and learn the tokens in its request's query string."""
         receipt: ReceiptDetail = self._find("receipts", receipt_id)
         self.enter(receipt["tenant"])
         self.redactor.learn_query(receipt.get("query") or "")
         return receipt
 
     def delivery(self, delivery_id: str) -> DeliveryDetail:
-        """Return a delivery, and continue in its tenant."""
+        """Return a delivery, and switch to its tenant."""
         delivery: DeliveryDetail = self._find("deliveries", delivery_id)
         self.enter(delivery.get("tenant"))
         return delivery
 
     def _find(self, collection: str, resource_id: str) -> Response:  # type: ignore[type-var] # see `Response`
+        """Return a receipt or a delivery. If no tenant is selected, switch to the one that has it if necessary."""
         try:
             return self.get(f"{collection}/{resource_id}")
         except ApiError as error:
@@ -92,7 +98,8 @@ class Reader:
         if self.tenant not in self._endpoints:
             endpoints: EndpointPage = self.get("endpoints", limit=PAGE_SIZE)
             for endpoint in endpoints["data"]:
-                self.tenant = endpoint.get("tenant", self.tenant)  # Unlike a uid, an ID suits any key.
+                # `self.tenant` may be a customer's uid. Replace it with the ID, which works with any API key.
+                self.tenant = endpoint.get("tenant", self.tenant)
                 self.redactor.learn_url(endpoint["url"])
             self._endpoints[self.tenant] = endpoints["data"]
             sources: SourcePage | None = self.get_if_allowed("sources", limit=PAGE_SIZE)

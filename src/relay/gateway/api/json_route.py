@@ -70,7 +70,7 @@ class JsonRoute(APIRoute):
 
     async def _read(self, request: Request, *, is_required: bool) -> JsonRequest:
         request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
-        if request_body.ended:
+        if request_body.ended:  # Nothing has been read yet, so the request has no body.
             if is_required:
                 raise reject(ErrorCode.MALFORMED, self.NO_BODY)
             return JsonRequest(request)
@@ -88,14 +88,16 @@ class JsonRoute(APIRoute):
         except msgspec.ValidationError:
             detail = "A number in the body is too large. The limit is 1.8e308, or 4,300 digits for an integer."
             raise reject(ErrorCode.MALFORMED, detail) from None
-        if value is None and (not is_required or self.NO_OBJECT is ErrorCode.BAD_FILTER):
-            # FastAPI would treat null as a missing body and apply the defaults.
+        # FastAPI treats null as a missing body. Reject it here if the body is optional, or FastAPI would apply the
+        # defaults. Also reject it for a filter, which has its own error code.
+        is_filter = self.NO_OBJECT is ErrorCode.BAD_FILTER
+        if value is None and (not is_required or is_filter):
             raise reject(self.NO_OBJECT, "The body must be a JSON object.")
         return JsonRequest(request, body, value)
 
 
 class ExactJsonRoute(JsonRoute):
-    """A route whose body contains a payload, whose numbers must keep their digits."""
+    """A route whose body contains an event's payload. Numbers are decoded without rounding."""
 
     def _decode(self, body: bytes) -> object:
         return decode_exact(body)

@@ -64,6 +64,7 @@ class Router:
     def __init__(self, tag: str) -> None:
         self._tag = tag
         self.routes: list[BaseRoute] = []
+        # Each operation's path pattern, HTTP method and required permission.
         self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
 
     def operation(
@@ -80,16 +81,18 @@ class Router:
     ) -> Callable[[F], F]:
         """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
 
-        `operation_id` is public and must not change. Callers without `permission` are rejected before the body is
-        parsed. Set `raw` if `responses` declares its own content type. Set `model` if the handler serializes that
-        model itself.
+        `operation_id` is public and must not change. `request_line` is a method and a path, such as `GET /endpoints`.
+        Callers without `permission` are rejected before the body is parsed. `errors` are listed in the OpenAPI
+        document. Set `raw` if `responses` declares its own content type. Set `model` to the response's model if the
+        handler serializes the response itself.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:
-            errors = (*errors, ErrorCode.JOURNAL_QUORUM)
+            errors = (*errors, ErrorCode.JOURNAL_QUORUM)  # Any write can fail to reach the quorum.
         if isinstance(permission, Scope):
             permission = Permission(permission)
-        if permission.portal and permission.scope is not Scope.READ and ErrorCode.RATE_LIMITED not in errors:
+        is_portal_write = permission.portal and permission.scope is not Scope.READ
+        if is_portal_write and ErrorCode.RATE_LIMITED not in errors:
             errors = (*errors, ErrorCode.RATE_LIMITED)
         pattern = compile_path(_PREFIX + path)[0]
         self.permissions.append((pattern, method, permission))
@@ -99,9 +102,11 @@ class Router:
             overrides["response_class"] = Response
 
         def build(handler: F) -> BaseRoute:
+            """Create the FastAPI route. `LazyRoute` calls this when the route is first needed."""
             router = APIRouter(prefix=_PREFIX, tags=[self._tag])
             router.add_api_route(
                 path,
+                # The wrapper lets an organization use the IDs of its customers' resources.
                 finding_owner(handler, takes_filter=route_class is FilterRoute),
                 methods=[method],
                 operation_id=operation_id,
@@ -134,7 +139,7 @@ def _query_check(handler: Callable[..., object]) -> Callable[[Request], Awaitabl
 
 
 async def request_client(request: Request) -> Client:
-    """Return the caller's handle on the services.
+    """Return the `Client` through which a route calls services as the authenticated caller.
 
     If an organization names no tenant, IDs in its request are also looked up among its customers.
     """

@@ -60,11 +60,13 @@ class EventSigned(ResponseModel):
 
 @command(on_full_disk=True)
 async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
+    """Return the request that the event's vendor would send to `given.url` now. This works even on a full disk."""
     event = await stored_event(ctx, ids.parse(ids.RECEIPT, given.receipt_id))
     vendor = await find_vendor(ctx, event.source)
     if vendor is None or not vendor.has_sent(event):
         raise invalid_field(None, "The event is not from an existing vendor source.")
-    vendor.require_control()
+    vendor.require_control()  # Only an admin of the tenant that set the secret may sign with it.
+    # Events from before this time were accepted with another account's secret, so the current one must not sign them.
     replaced_at = await ctx.sources.source_replaced_at(ctx.tenant, vendor.name)
     if replaced_at is not None and event.received_at < replaced_at:
         raise invalid_field(None, "A deleted source's or a customer's secret accepted the event. Sign with your own.")
@@ -85,10 +87,12 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
     except CannotSign as error:
         raise invalid_field(None, f"Relay cannot sign the event: {error}.") from None
     headers = dict(signed.headers + signed.authentication)
-    original = find_original(event.from_vendor)
+    original = find_original(event.from_vendor)  # The stored description of the vendor's request.
     has_password = any(isinstance(scheme, Password) and scheme.header in headers for scheme in vendor.options.schemes)
-    # The response then contains a credential in plain text, so it is audited like reading the secret.
-    if has_password or (original and original.encrypted_tokens):
+    forwards_credential = original and original.encrypted_tokens
+    if has_password or forwards_credential:
+        # The response contains a credential in plain text, so it is audited like reading the secret. On a full disk,
+        # the audit entry counts toward the caller's limited number of writes.
         ctx.deps.disk.require_space_for_repair(ctx.caller.actors_tenant, ctx.caller.actor)
         await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)
     return EventSigned(

@@ -1,4 +1,4 @@
-"""Name AWS's hosts. The tests compare every name with botocore's."""
+"""Build the hostnames of AWS services. The tests compare every name with botocore's."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def _is_always_fips(service: str, partition: Partition, variant: HostVariant) ->
 def sts_region(region: str, preferred: str | None) -> str:
     """Choose where to assume a role for a resource in `region`.
 
-    A key from any regional host of STS works in the whole partition. But the host of an opt-in region refuses the call
+    Credentials from any regional STS host work in the whole partition. But an opt-in region's host rejects the call
     unless both Relay's account and the role's have enabled that region.
     """
     partition = partition_of(region)

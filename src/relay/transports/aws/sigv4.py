@@ -85,8 +85,9 @@ class Signer:
     def _use_time(self, timestamp: int) -> str:
         """Format a time as in 20240131T120000Z, and derive a new signing key if the date has changed."""
         time = _format_time(timestamp)
-        if time[:8] != self._date:
-            self._derive_key(time[:8])
+        date = time[:8]
+        if date != self._date:
+            self._derive_key(date)
         return time
 
     def _signature(self, time: str, canonical_request: str) -> str:

@@ -60,7 +60,7 @@ CHAT_DEFAULTS: Mapping[str, object] = {
 """The default options of chat endpoints, chosen to stay within the platforms' rate limits."""
 
 _parse_base_url = lru_cache(parse_url)
-"""Every new HTTP endpoint is compared with the same few base URLs."""
+"""Cached, because `reject_token_in_url` compares every new HTTP endpoint with the same few base URLs."""
 
 
 class Chat(NamedTuple):
@@ -252,15 +252,16 @@ class ChatDestination:
     timeout_seconds: float
     silence_seconds: float
     written: Mapping[str, object] | None = field(default=None, repr=False)
-    """A script's message for one delivery."""
+    """The message that a script wrote for one delivery. If None, the default message is sent."""
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         query = self.driver.message_query(self.written) if self.written else ""
+        message = self.written or self._message(claimed)
         return OutboundRequest(
             url=self.url + query,
             display_url=self.display_url + query,
             headers=self.headers,
-            body=msgspec.json.encode(self.driver.address(self.chat, self.written or self._message(claimed))),
+            body=msgspec.json.encode(self.driver.address(self.chat, message)),
             timeout_seconds=self.timeout_seconds,
             silence_seconds=self.silence_seconds,
         )

@@ -30,9 +30,12 @@ def mask_signatures(text: bytes) -> bytes:
 def build_redactor(destination: Destination, from_script: Iterable[str] = (), *, by_customer: bool = False) -> Redactor:
     """Return a redactor for an endpoint's secrets, custom headers and URL, and for its script's values.
 
+    `from_script` holds the script's values, and `by_customer` says whether the script is a customer's.
+
     The organization's values are redacted before the customer's. Otherwise, a customer could choose a value that
     overlaps the start of the organization's credential, and the rest of that credential would stay visible.
     """
+    # `portal_fields` names the credentials that the customer set. The prefix marks those that it set with an API key.
     customer_fields = {name.removeprefix(KEY_PREFIX) for name in destination.portal_fields}
     organization_values: list[str] = []
     customer_values = [

@@ -1,10 +1,10 @@
 """Authenticate a request from its headers, client certificate and signature.
 
 Each route does its own authorization. Signatures are verified against the exact bytes of the body. Verification takes
-the same time whether one source has the given name or none has.
+as long for an unknown source name as for a name that one source has.
 
 A certificate's subjects are the names in it. A `Caller` is the authenticated identity, and a `Problem` is an error
-response.
+response. `CredentialCache.cached` may be out of date, and `CredentialCache.latest` checks the database.
 """
 
 from __future__ import annotations
@@ -191,6 +191,7 @@ class Authenticator:
     async def _look_up(
         self, caller: Caller, credentials: CredentialSet, tenants: Collection[str]
     ) -> dict[str, Caller | Problem]:
+        """Read those of `tenants` that may be the caller's customers, and try to switch the caller to each tenant."""
         home = caller.tenant
         found = await self.customers.latest(
             (home, tenant) for tenant in tenants if may_name_customer(caller, credentials, tenant)
@@ -223,9 +224,9 @@ class Authenticator:
         *,
         fresh: bool = False,
     ) -> Authenticated:
-        """Run every check. Before rejecting a credential, try again with the latest `credentials`.
+        """Authenticate a request without the fast path. Before rejecting it, try again with the latest credentials.
 
-        `fresh` means that the caller has just loaded them.
+        `fresh` means that `credentials` has just been loaded, and that customers must not come from the cache either.
         """
         if presented.bearer is not None and is_portal_token(headers[AUTHORIZATION]):
             # This comes first, so that a portal token never gains anonymous access.
@@ -246,7 +247,7 @@ class Authenticator:
         if isinstance(result, Problem):
             raise ProblemError(result)
         if result.actor == ANONYMOUS.actor and not origin.may_be_anonymous(headers):
-            raise ProblemError(NO_KEY_YET)
+            raise ProblemError(NO_KEY_YET)  # Only a direct, same-origin request may be anonymous.
         if TENANT in headers:
             result = await self._in_requested_tenant(result, headers, fresh=fresh)
         if signed is None or result.presented.signed is None:
@@ -272,10 +273,10 @@ class Authenticator:
     ) -> Caller | Problem:
         """Verify the signature, if any, and return the caller or an authentication error."""
         if signed is not None:
-            signer = self._find_signer(credentials.signing_sources(signed.source), signed, body)
-            if signer is None:
+            signed_by = self._find_signer(credentials.signing_sources(signed.source), signed, body)
+            if signed_by is None:
                 return BAD_SIGNATURE
-            presented = replace(presented, signed=signer)
+            presented = replace(presented, signed=signed_by)
         return self.credential_cache.identify(credentials, presented)
 
     def _find_signer(self, sources: list[Source], signed: RequestSignature, body: bytes) -> tuple[str, UUID] | None:
@@ -294,8 +295,9 @@ class Authenticator:
         secrets it has.
         """
         secrets = () if source is None else source.secrets
-        ids = [secret.secret_id or _DUMMY_SECRET_ID for secret in secrets]
-        for secret_id in (*ids, _DUMMY_SECRET_ID, _DUMMY_SECRET_ID)[:_MAX_SECRETS]:
+        secret_ids = [secret.secret_id or _DUMMY_SECRET_ID for secret in secrets]
+        padded_ids = (*secret_ids, _DUMMY_SECRET_ID, _DUMMY_SECRET_ID)
+        for secret_id in padded_ids[:_MAX_SECRETS]:
             # Look up the dummy id too, because even a lookup of a microsecond is measurable.
             signer = self._signers(secret_id)
             if signed.is_valid(signer or _DUMMY_SIGNER, body) and signer is not None:

@@ -37,9 +37,10 @@ PATH = "/v1/tenants"
 
 _STRICT_LABEL = "types without a schema"
 
-# Values that the summary omits. The setting `unrouted` is always shown, because its default depends on the kind.
+# The summary omits a setting that has its default value. It always shows `unrouted`, whose default depends on the kind.
 _DEFAULTS = {name: setting.default for name, setting in SETTINGS.items() if name != "unrouted"}
 
+# The option that an error message names for each field of the request.
 _UPDATE_OPTIONS = {**FIELD_OPTIONS, "name": "--name"}
 
 tenant_argument = click.argument("tenant", metavar="ID")
@@ -173,6 +174,7 @@ def _show(relay: ApiClient, streams: Streams, id_or_uid: str) -> None:
 
 
 def _inherited_retention(relay: ApiClient, organization_id: str) -> str | None:
+    """Describe the payload retention that a customer gets from its organization. Return None if that sets none."""
     organization: TenantShown | None = relay.find(tenant_path(organization_id))
     if organization is None:
         return f"inherited from {organization_id}"  # A customer cannot read its organization.
@@ -203,7 +205,9 @@ def create(relay: ApiClient, streams: Streams, /, tenant: str | None, **options:
 
 def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -> None:
     def inherited_hmac() -> dict[str, str]:
-        if options.get("kind") != "customer" and options.get("uid") is None:
+        """Return the signature format that a new customer inherits. The `--hmac-*` options are merged into it."""
+        is_customer = options.get("kind") == "customer" or options.get("uid") is not None
+        if not is_customer:
             return {}
         # A caller that can create a customer sees only one organization.
         page: TenantPage = relay.call("GET", f"{PATH}?kind=organization&limit=1")
@@ -257,9 +261,9 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
 
 @contextmanager
 def _previewing_strict_schemas(relay: ApiClient, streams: Streams, path: str) -> Iterator[None]:
-    """Preview the change before the block, but warn only after the block has made it.
+    """Preview the impact of strict schemas before the block, and warn of it after the block has turned them on.
 
-    A key may be allowed to preview the change but not to make it.
+    The warning waits because a key may be allowed to preview the change but not to make it.
     """
     try:
         tenant: TenantShown = relay.call("GET", path)
@@ -314,7 +318,7 @@ def tenant_path(tenant: str) -> str:
 
 @contextmanager
 def _explain_unknown(tenant: str) -> Iterator[None]:
-    """Raise a usage error if `tenant` is neither an ID nor the uid of one of the caller's customers."""
+    """Turn the block's error into a usage error with a hint, if `tenant` is not an ID and is not a known uid."""
     settings = read_settings()
     try:
         yield
@@ -322,6 +326,7 @@ def _explain_unknown(tenant: str) -> Iterator[None]:
         if isinstance(error, ApiError):
             is_unknown = error.status in (403, 404)
         else:
+            # There is no response to go by. Give the hint if the user has set neither a key nor a tenant.
             is_unknown = settings.api_key is None and settings.tenant is None
         if tenant.startswith(ID_PREFIX) or not is_unknown:
             raise
@@ -333,8 +338,8 @@ def _explain_unknown(tenant: str) -> Iterator[None]:
 def _explain_missing_organization() -> Iterator[None]:
     """Reword the errors of creating a customer.
 
-    If Relay lists organizations to choose from, show the user's command for each. Otherwise, name the field `kind` only
-    if the user passed `--kind`.
+    If the error lists organizations to choose from, repeat the user's command for each of them. Otherwise, remove the
+    field name `/kind` from the message, unless the user passed `--kind`.
     """
     try:
         yield

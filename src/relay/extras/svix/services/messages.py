@@ -58,7 +58,7 @@ async def erase_response(ctx: Context, receipt: UUID, attempt_id: UUID) -> None:
 
 
 async def _load_attempt(ctx: Context, receipt: UUID, attempt_id: UUID) -> Attempt:
-    # `low` is exclusive, so the page starts with this attempt if it exists.
+    # `low` is exclusive, so use the preceding ID. The page then starts with this attempt if it exists.
     from_here = Selection(limit=1, low=UUID(int=max(attempt_id.int - 1, 0)), is_ascending=True)
     page = await ctx.deps.store(AttemptStore).list(ctx.tenant, from_here, AttemptFilter(receipt))
     if not page.items or page.items[0].id != attempt_id:

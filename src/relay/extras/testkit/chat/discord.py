@@ -92,9 +92,9 @@ def respond(service: FakeChatService, call: WebhookCall, *, body: bytes, now: fl
     """Handle an Execute Webhook request."""
     if rejection := _validate_url(call):
         return rejection
-    script = service.next_scripted_error(call.webhook)
-    if script is not None:
-        return _scripted(script, call)
+    requested_error = service.next_scripted_error(call.webhook)
+    if requested_error is not None:
+        return _scripted(requested_error, call)
     for name in (GLOBAL, call.webhook):
         if seconds := service.rate_limit_delay(name, now):
             return _rate_limited(seconds, call.version, is_global=name == GLOBAL, header=True)
@@ -165,7 +165,10 @@ def _scripted(script: ScriptedError, call: WebhookCall) -> PlainResponse:
 
 
 def _rate_limited(seconds: float, version: int, *, is_global: bool, header: bool) -> PlainResponse:
-    """Return a 429. Its delay is in seconds, rounded up in `Retry-After`, or in milliseconds before version 8."""
+    """Return a 429, with the rate limit headers if `header` is set.
+
+    The delay is in seconds, or in milliseconds before API version 8. `Retry-After` rounds it up.
+    """
     status, _, description = ERRORS["rate_limited"]
     delay = round(seconds, 3) if version >= 8 else round(seconds * 1000)
     headers = [

@@ -1,9 +1,12 @@
 """Show sources and the endpoints that they feed, and change a vendor source's secret and options.
 
-"Rejections" are the vendor's requests that Relay rejected and keeps for a retry.
+"Rejections" are the vendor's requests that Relay rejected and keeps for a retry. A source's "flow" describes the
+endpoints that it feeds.
 """
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -41,6 +44,7 @@ SOURCES = "/console/settings/sources"
 NEW = f"{SOURCES}/new"
 
 PAGE_SIZE = 100
+# How many of a source's endpoints are shown in the list of sources, and on the source's own page.
 ENDPOINTS_IN_LIST, ENDPOINTS_ON_PAGE = 5, 25
 RECENT_EVENTS = 10
 
@@ -72,15 +76,20 @@ async def show_source(
     values: dict[str, str] | None = None,
     retried: RejectionsRetried | None = None,
 ) -> Response:
-    source = await sources.get_source(visit.client, visit.path_id(ids.SOURCE), base_url(visit.request.scope))
+    """Show the page of an application source or a vendor source.
+
+    After an invalid form, `errors` has the message for each field, and `values` has the options that were submitted.
+    After a retry of rejections, `retried` has the result.
+    """
+    source_id = visit.path_id(ids.SOURCE)
+    source = await sources.get_source(visit.client, source_id, base_url(visit.request.scope))
     (flow,) = await load_flows(visit, [source], limit=ENDPOINTS_ON_PAGE)
+    removal_warnings = await source_removal_warnings(visit.client, source_id) if visit.may_change else []
     common = {
         "title": source.name,
         "source": source,
         "flow": flow,
-        "removal_warnings": await source_removal_warnings(visit.client, visit.path_id(ids.SOURCE))
-        if visit.may_change
-        else [],
+        "removal_warnings": removal_warnings,
         "sent_types": await list_sent_types(visit.client, source),
         "events": await _recent_events(visit, source),
         "overlap_period": wording.duration(visit.client.deps.secret_overlap_seconds),
@@ -92,7 +101,7 @@ async def show_source(
         "vendors/detail.html",
         status=422 if errors else 200,
         provider=_provider_of(source),
-        rejections=await rejections.list_rejections(visit.client, visit.path_id(ids.SOURCE), _OLDEST_REJECTIONS),
+        rejections=await rejections.list_rejections(visit.client, source_id, _OLDEST_REJECTIONS),
         retried=retried,
         values=values or saved_values(source.model_dump()),
         hmac_options=HMAC_FIELDS,
@@ -111,7 +120,9 @@ async def set_secret(visit: PageVisit) -> Response:
     """Replace a vendor source's secret. The old one stays valid for a while, unless `revoke` is selected."""
     source, _ = await current_vendor(visit)
     await visit.reject_duplicate()
-    source_id, body, base = visit.path_id(ids.SOURCE), visit.form.filled("secret"), base_url(visit.request.scope)
+    source_id = visit.path_id(ids.SOURCE)
+    body = visit.form.filled("secret")  # Empty if the field was left blank.
+    base = base_url(visit.request.scope)
     seen = visit.form.text("seen")  # The secret's version when the form was opened.
     try:
         if body and visit.form.has("revoke"):
@@ -120,11 +131,9 @@ async def set_secret(visit: PageVisit) -> Response:
         else:
             rotation = parse_body(SourceRotation, body)
             warnings = (await sources.rotate_source(visit.client, source_id, rotation, base, seen)).warnings
-    except ProblemError as rejection:
-        return await show_source(visit, form_errors(rejection, ("secret",)))
-    if set(warnings) - set(source.warnings):
-        return visit.page("saved.html", title="Source updated", warnings=warnings, back=f"{SOURCES}/{source.id}")
-    return visit.redirect_with_flash(f"{SOURCES}/{source.id}", "source_changed")
+    except ProblemError as error:
+        return await show_source(visit, form_errors(error, ("secret",)))
+    return _confirm_change(visit, source, warnings)
 
 
 async def change_options(visit: PageVisit) -> Response:
@@ -134,13 +143,17 @@ async def change_options(visit: PageVisit) -> Response:
         changed = await sources.change_source(
             visit.client, visit.path_id(ids.SOURCE), change, base_url(visit.request.scope)
         )
-    except ProblemError as rejection:
-        return await show_source(visit, form_errors(rejection, OPTION_FIELDS), submitted_values(visit.form))
-    if set(changed.warnings) - set(source.warnings):
-        return visit.page(
-            "saved.html", title="Source updated", warnings=changed.warnings, back=f"{SOURCES}/{source.id}"
-        )
-    return visit.redirect_with_flash(f"{SOURCES}/{source.id}", "source_changed")
+    except ProblemError as error:
+        return await show_source(visit, form_errors(error, OPTION_FIELDS), submitted_values(visit.form))
+    return _confirm_change(visit, source, changed.warnings)
+
+
+def _confirm_change(visit: PageVisit, before: SourceShown, warnings: Sequence[str]) -> Response:
+    """Show the source's warnings if the change added any. Otherwise, return to the source's page."""
+    source_url = f"{SOURCES}/{before.id}"
+    if set(warnings) - set(before.warnings):
+        return visit.page("saved.html", title="Source updated", warnings=warnings, back=source_url)
+    return visit.redirect_with_flash(source_url, "source_changed")
 
 
 async def retry_rejections(visit: PageVisit) -> Response:

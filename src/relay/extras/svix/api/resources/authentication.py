@@ -1,4 +1,4 @@
-"""App portal access, which is a portal session."""
+"""Svix's authentication operations, which create and revoke portal sessions."""
 
 from __future__ import annotations
 
