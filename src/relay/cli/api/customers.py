@@ -1,4 +1,8 @@
-"""Name the customers in a list that spans tenants, and point out a list that omits them."""
+"""Helpers for commands that work across an organization and its customers.
+
+A command "spans tenants" if it covers several tenants, as with `--tenant '*'`. Its table then names each row's
+customer. A command that covers only the organization says that it omits the customers.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +39,7 @@ MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""
 
 _HINT_TIMEOUT_SECONDS = 3.0
-"""The wait for an optional lookup. A script that gives up on a slow `relay send` may send its event twice."""
+"""The timeout of an optional lookup. It is short, because a script that gives up on `relay send` may send twice."""
 
 SELECT_CUSTOMER = "To select one, use --customer."
 """The remedy for a command that covers only one tenant."""
@@ -55,13 +59,13 @@ def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> C
 
 
 def first_two_tenants(relay: ApiClient, kind: TenantKind) -> list[TenantShown]:
-    """Return enough of the tenants that the key can see to tell none, one and several apart."""
+    """Return up to two tenants of this kind, which shows whether the key can see none, one or several."""
     page: TenantPage = relay.call("GET", f"/v1/tenants?kind={kind}&limit=2")
     return page["data"]
 
 
 def include_customers(relay: ApiClient) -> None:
-    """Extend a command to the customers if it acts as an organization."""
+    """Make the command span tenants if the caller acts as an organization."""
     if relay.spans_tenants:
         return
     try:
@@ -83,7 +87,10 @@ def narrow_to(relay: ApiClient, resource: Resource) -> None:
 
 
 def name_owner(relay: ApiClient, resource: Resource) -> None:
-    """Make suggested commands name the tenant of a resource that an organization found by ID."""
+    """Switch to the tenant that owns a resource, so that suggested commands name that tenant.
+
+    This applies if no tenant is selected, as when an organization finds a customer's resource by its ID.
+    """
     if read_settings().tenant is None:
         include_customers(relay)
         narrow_to(relay, resource)
@@ -92,7 +99,7 @@ def name_owner(relay: ApiClient, resource: Resource) -> None:
 def note_omitted_customers(
     relay: ApiClient, streams: Streams, remedy: str = "To include them, use --tenant '*'."
 ) -> bool:
-    """Tell an organization how to include its customers if the command omits them. Return whether it does."""
+    """Print a note if the command omits an organization's customers. Return whether the note was printed."""
     tenant = relay.http.headers.get("relay-tenant") or read_settings().tenant
     if relay.spans_tenants or tenant == ALL_TENANTS:
         return False

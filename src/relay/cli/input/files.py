@@ -50,7 +50,7 @@ def read_pem(file: str, streams: Streams) -> str:
 
 
 def read_key_file(file: str, streams: Streams) -> str:
-    """Read a secret that is a whole file."""
+    """Read a secret that is the whole text of a file, such as a key. Warn if the file is blank."""
     text = read_file(file, decode_text, streams)
     if not text.strip():
         streams.warn(f"{display_name(file)} is empty.")

@@ -19,7 +19,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 TYPED_ARGUMENTS = "relay.typed_arguments"
-"""The key in a context's `meta` for the arguments after the command's name."""
+"""The key in a Click context's `meta` that holds the arguments typed after the command's name."""
 
 
 HelpSections = Mapping[str, Sequence[str]]
@@ -101,7 +101,7 @@ def write_examples(command: click.Command, formatter: click.HelpFormatter) -> No
             for flag in flags:
                 if len(f"{line} --{flag}") > formatter.width:
                     formatter.write(f"{line} \\\n")
-                    line = "   "
+                    line = "   "  # With the space before the flag, this is an indent of four.
                 line += f" --{flag}"
             formatter.write(f"{line}\n")
 

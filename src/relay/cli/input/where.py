@@ -23,21 +23,25 @@ from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.transports.registry import DRIVERS
 
 
-def _json(text: str) -> object:
+def _parse_json(text: str) -> object:
     try:
         return json.loads(text)
     except (ValueError, RecursionError):
         raise click.BadParameter("The value is not valid JSON.") from None
 
 
-def _list(element: Callable[[str], object], text: str) -> list[object]:
+def _parse_list(parse_item: Callable[[str], object], text: str) -> list[object]:
     """Parse a JSON array or a comma-separated list."""
-    items: Any = _json(text) if text.startswith("[") else text.split(",")
-    return [element(str(item).strip()) for item in items]
+    items: Any = _parse_json(text) if text.startswith("[") else text.split(",")
+    return [parse_item(str(item).strip()) for item in items]
 
 
-def _object(name: str, text: str) -> dict[str, object]:
-    value = _json(text) if text.startswith("{") else None
+def _parse_object(name: str, text: str) -> dict[str, object]:
+    """Parse the JSON object given for the option `name`.
+
+    Except in a filter, each member is checked and converted as if it were given as `name.member=VALUE`.
+    """
+    value = _parse_json(text) if text.startswith("{") else None
     if not isinstance(value, dict):
         raise click.BadParameter("Give a JSON object, or test one part, as in retry.preset=patient.")
     if name == "filter":
@@ -45,26 +49,26 @@ def _object(name: str, text: str) -> dict[str, object]:
     parts = {}
     for part, given in value.items():
         parsed = _read_value(f"{name}.{part}", str(given))
-        parts[part] = parsed or given
+        parts[part] = parsed or given  # An empty, zero or false value stays as it is in the JSON.
     return parts
 
 
-def _only_unset(_: str) -> None:
+def _reject_any_value(_: str) -> None:
     raise click.BadParameter("You can test only that this option is unset. Leave the value empty.")
 
 
-# The parser for the value of each OPTION.
+# The parser for the value of each OPTION. A Click type works as a parser when it is called.
 _PARSERS: Mapping[str, Callable[[str], object]] = {
     **{option.name: click.types.convert_type(value_type(option)) for option in OPTIONS},
     **dict.fromkeys(("name", "url", "uid", "source"), click.STRING),
     "transport": click.Choice(list(DRIVERS)),
     "state": click.Choice([state.value for state in EndpointState]),
     "sign_as_vendor": click.BOOL,
-    "event_types": partial(_list, str),
-    "channels": partial(_list, str),
-    "success_statuses": partial(_list, click.INT),
-    **{name: partial(_object, name) for name in ("retry", "hmac", "filter", "metadata", "headers")},
-    **dict.fromkeys(("transformation", "tls", "oauth2"), _only_unset),
+    "event_types": partial(_parse_list, str),
+    "channels": partial(_parse_list, str),
+    "success_statuses": partial(_parse_list, click.INT),
+    **{name: partial(_parse_object, name) for name in ("retry", "hmac", "filter", "metadata", "headers")},
+    **dict.fromkeys(("transformation", "tls", "oauth2"), _reject_any_value),
     "retry.preset": click.Choice(list(PRESETS)),
     **{f"retry.{name}": parse for name, parse in RETRY_NUMBERS.items()},
     **{
@@ -94,12 +98,14 @@ def read_conditions(texts: Iterable[str]) -> list[Condition]:
 
 
 def _read_value(path: str, text: str) -> object:
+    """Parse the value of one condition, or raise `click.BadParameter`. `path` is its OPTION."""
     name, _, part = path.partition(".")
     if name == "headers" and part and text and is_credential(part, text):
         raise click.BadParameter("Relay hides this header's value, so you can test only that it is unset.")
     if name in ("headers", "metadata") and part:
         return text or None
     if path not in _PARSERS:
+        # The user may have typed the name of a flag instead of its field.
         with_this_flag = [option for option in _PARSERS if FIELD_FLAGS.get(option) == f"--{path}"]
         similar = with_this_flag or get_close_matches(path, _PARSERS)
         hint = f"Did you mean {similar[0]}?" if similar else "Use a name from `relay endpoints show NAME --json`."

@@ -1,9 +1,10 @@
 """Render tables and colored text on a terminal.
 
 Untrusted text is escaped and never interpreted as markup. Terminals without color or UTF-8 show the same words. IDs,
-URLs, names and times are never split across lines, so that users can copy them. A list that is too wide keeps one row
-per item by shortening and omitting columns, but never shortens an ID that Relay generated. An ID that a name can
-replace is omitted before a name, URL or state is shortened.
+URLs, names and times are never split across lines, so that users can copy them.
+
+A list that is too wide keeps one row per item by shortening and omitting columns. An ID that Relay generated is never
+shortened. If a name identifies the item too, the ID column is omitted before any name, URL or state is shortened.
 """
 
 from __future__ import annotations
@@ -55,9 +56,9 @@ def escaped_text(text: object, style: str = "") -> Text:
 
 @dataclass(frozen=True)
 class ResponsiveTable:
-    """A table that is printed as one list of names and values per row if the terminal is too narrow for its columns.
+    """A table that adapts to the terminal's width. If its columns cannot fit, each row becomes a `KeyValueList`.
 
-    The function `table` describes the layout fields.
+    The docstring of the function `table` explains the fields from `wrappable` on.
     """
 
     columns: Sequence[str]
@@ -90,9 +91,10 @@ class ResponsiveTable:
         return ResponsiveTable(list(widths), rows, wrappable=(), fallback=None)
 
     def _fitted_widths(self, available: int) -> dict[str, int]:
-        """Return the width of each column that is kept. Each step applies only as far as the table is too wide."""
+        """Return the width of each column that is kept. Each step below stops as soon as the table can fit."""
         widths = self._full_widths()
-        minor = [name for name in self.omit if name in self.shorten]  # These may be both shortened and omitted.
+        # A minor column is one that may be both shortened and omitted.
+        minor = [name for name in self.omit if name in self.shorten]
 
         # Drop ID columns, unless shortening the minor columns would be enough.
         spare = sum(_spare_width(name, widths[name]) for name in minor if name in widths)
@@ -234,7 +236,7 @@ def show_list(
     columns: Columns[Item],
     **layout: Any,  # noqa: ANN401 - the options of `table`
 ) -> None:
-    """Print a list as JSON, as a table, or as the line `empty`."""
+    """Print the items as JSON or as a table. Instead of a table without rows, print the message `empty`."""
     if streams.json:
         streams.document(items)
     elif not items:
@@ -261,6 +263,7 @@ def key_values(pairs: Iterable[tuple[str, object]]) -> KeyValueList:
 
 
 def _row_cells(row: Sequence[object]) -> list[Text]:
+    """Convert a row's values to cells. None stays blank until rendering, so that empty cells can be left out."""
     return [_cell("" if value is None else value) for value in row]
 
 

@@ -1,8 +1,9 @@
 """`relay listen`: forward events to a receiver that has no public URL, and show its responses.
 
-`given` holds the command's remaining options by name. A signature profile is a signing scheme, such as Relay's or
-Stripe's. By default, each event is signed as its real deliveries are: as its vendor does, or with its endpoint's
-profile and custom format.
+By default, each event is signed like its real deliveries. It gets either its vendor's signature, or a signature in its
+endpoint's profile and custom format. A profile is a signing scheme, such as Relay's or Stripe's.
+
+Several functions take `given`, which holds by name the options that `command` does not list as parameters.
 """
 
 from __future__ import annotations
@@ -62,7 +63,7 @@ Secrets = dict[SignatureProfile, Secret]
 
 
 class _Selection(NamedTuple):
-    """The events to forward. With `follows_handlers`, their handlers' types and filters apply too."""
+    """The events to forward. With `follows_handlers`, an event is skipped if its source's handler would skip it."""
 
     types: Sequence[str]
     sources: Sequence[str]
@@ -141,41 +142,43 @@ def command(
         selection = _select(relay, given, has_receipts=bool(receipts))
         types, sources = selection.types, selection.sources
         with errors_as_options({"event_types": "--type", "receipt_id": "--receipt", "sources": "--source"}):
-            start: ListenedEvents = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
-            chosen = [stored_event(relay, receipt_id, sources) for receipt_id in receipts]
-        after = start["next_after"]  # New events come after this journal position.
-        earlier = []  # The receipt IDs for --since.
+            first_page: ListenedEvents = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
+            named_events = [stored_event(relay, receipt_id, sources) for receipt_id in receipts]
+        after = first_page["next_after"]  # New events come after this journal position.
+        past_receipts = []  # The receipt IDs for --since.
         if since:
-            earlier = despite_outages(partial(receipts_since, relay, types, since, after, sources), streams.note)
-        secrets = {profile: secret} if signature else _secrets_for_all(secret, start.get("signatures", ()))
+            past_receipts = despite_outages(partial(receipts_since, relay, types, since, after, sources), streams.note)
+        profiles_in_use = first_page.get("signatures", ())
+        secrets = {profile: secret} if signature else _secrets_by_profile(secret, profiles_in_use)
         # Without a secret from the user, Relay signs vendors' events with their source's real secret.
-        prefers_source = bool(sources) and not (given_secret or signature)
-        signer = None if signature else VendorSigner(relay, url, secret, prefers_source, streams.note)
+        uses_source_secrets = bool(sources) and not (given_secret or signature)
+        signer = None if signature else VendorSigner(relay, url, secret, uses_source_secrets, streams.note)
         session = _Session(relay, Forwarder(http, url, secrets, headers), streams, selection, signer)
-        # If the output is piped, the keys may be meant for a pager.
         terminal = keyboard(allows_background=True, interrupts=())
-        with terminal if streams.is_live_terminal else nullcontext(Keyboard(None)) as keys:
-            stored = count_of(len(chosen or earlier), "stored event")
-            subject = _subject(stored, sources, has_receipts=bool(receipts), has_since=bool(since))
-            by_relay = start["signed_sources"] if prefers_source else []
-            _announce(streams, subject, url, secrets, by_relay, shows_secret=not given_secret)
-            for name in start.get("scripted_endpoints", ()):
+        # If the output is piped, ignore key presses, because they may be meant for a pager.
+        key_reader = terminal if streams.is_live_terminal else nullcontext(Keyboard(None))
+        with key_reader as keys:
+            stored = count_of(len(named_events or past_receipts), "stored event")
+            description = _describe_events(stored, sources, has_receipts=bool(receipts), has_since=bool(since))
+            signed_sources = first_page["signed_sources"] if uses_source_secrets else []
+            _announce(streams, description, url, secrets, signed_sources, shows_secret=not given_secret)
+            for name in first_page.get("scripted_endpoints", ()):
                 streams.note(f"The endpoint {name} has a script, which does not run on these copies.")
             if keys.is_active:
                 streams.line("Press r to send the last event again, or Ctrl-C to stop.")
             if not receipts:
-                session.send_stored(earlier)
+                session.send_stored(past_receipts)
                 session.run(follow(relay, types, sources, after, streams.note), keys)
                 return
-            accepted = [session.send(event) for event in chosen]
+            accepted = [session.send(event) for event in named_events]
             failures = accepted.count(False)
             if keys.is_active:
-                session.run((), keys)
+                session.run((), keys)  # No more events arrive, but r still repeats the last one.
             elif failures:
                 raise CommandFailed(f"The receiver did not accept {failures:,} of {stored}.")
 
 
-def _subject(stored: str, sources: Sequence[str], *, has_receipts: bool, has_since: bool) -> str:
+def _describe_events(stored: str, sources: Sequence[str], *, has_receipts: bool, has_since: bool) -> str:
     """Describe the events that will be forwarded. `stored` is a phrase such as "3 stored events"."""
     if has_receipts:
         events = stored
@@ -242,39 +245,43 @@ def _signing_secret(profile: SignatureProfile, text: str | None, option: str) ->
         raise click.UsageError(f"{option}: {error}") from None
 
 
-def _secrets_for_all(secret: Secret, in_use: Sequence[str]) -> Secrets:
-    """Return the secret for each profile that accepts it, `relay` first. Add an Ed25519 key if one is needed."""
+def _secrets_by_profile(secret: Secret, profiles_in_use: Sequence[str]) -> Secrets:
+    """Map each profile that accepts `secret` to that secret, starting with the `relay` profile.
+
+    If the Ed25519 profile is in use and does not accept the secret, it gets a new key.
+    """
     secrets = {SignatureProfile.RELAY: secret}
     for profile in SignatureProfile:
         with suppress(InvalidSecret):  # `_Session.send` reports the profile when an event needs it.
             secrets[profile] = local_secret(profile, secret.expose())
-    if SignatureProfile.ED25519 in in_use:
+    if SignatureProfile.ED25519 in profiles_in_use:
         secrets.setdefault(SignatureProfile.ED25519, new_secret(os.urandom(SECRET_ENTROPY_BYTES), ed25519=True))
     return secrets
 
 
 def _announce(
-    streams: Streams, subject: str, url: str, secrets: Secrets, by_relay: Sequence[str], *, shows_secret: bool
+    streams: Streams, description: str, url: str, secrets: Secrets, signed_sources: Sequence[str], *, shows_secret: bool
 ) -> None:
     """Print the first line, with the secret or public key that the receiver needs.
 
-    `by_relay` names the sources whose events Relay signs with their real secret.
+    `signed_sources` names the sources whose events Relay signs with their real secret.
     """
-    status = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": by_relay}
-    text = f"Forwarding {subject} to {mask_url(url)}."
-    if by_relay:
-        text += f"\nThe vendor's signatures use the real secret of {', '.join(by_relay)}."
-    first = next(iter(secrets))
-    if shows_secret and not public_key(first, secrets[first]):
-        status["secret"] = secrets[first].expose()
-        text += f" {'Other signatures use' if by_relay else 'The signing secret is'} {status['secret']}"
-    profile = SignatureProfile.ED25519 if SignatureProfile.ED25519 in secrets else first
-    if public := public_key(profile, secrets[profile]):
-        endpoint_id = listeners_endpoint_id(profile)
+    status = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": signed_sources}
+    text = f"Forwarding {description} to {mask_url(url)}."
+    if signed_sources:
+        text += f"\nThe vendor's signatures use the real secret of {', '.join(signed_sources)}."
+    main_profile = next(iter(secrets))  # The profile from --signature, or else `relay`.
+    # Never print a private key. The receiver needs only the public key, which follows.
+    if shows_secret and not public_key(main_profile, secrets[main_profile]):
+        status["secret"] = secrets[main_profile].expose()
+        text += f" {'Other signatures use' if signed_sources else 'The signing secret is'} {status['secret']}"
+    key_profile = SignatureProfile.ED25519 if SignatureProfile.ED25519 in secrets else main_profile
+    if public := public_key(key_profile, secrets[key_profile]):
+        endpoint_id = listeners_endpoint_id(key_profile)
         text += "\n" if status["secret"] else " "
         text += f"The endpoint ID is {endpoint_id}, and the public key is {public}"
         status |= {"public_key": public, "signed_endpoint_id": endpoint_id}
-        if profile is first:
+        if key_profile is main_profile:
             status["secret"] = public
     streams.status(status, text)
 
@@ -301,7 +308,7 @@ class _Session:
 
     def run(self, events: Iterable[ListenedEvent], keys: Keyboard) -> None:
         """Send events as they arrive, and the last one again whenever r is pressed. This never returns."""
-        for event in _with_pauses(events):
+        for event in _with_idle_ticks(events):
             if event is not None:
                 with self._skipping_deleted_events():
                     self.send(event)
@@ -323,22 +330,23 @@ class _Session:
             )
             return False
         self._last_receipt = event["receipt_id"]
-        vendor = self._signer.sign(event) if self._signer else None
+        vendor_request = self._signer.sign(event) if self._signer else None
         profile = self._forwarder.profile_for(event)
-        wanted = event.get("signature", profile)
-        if self._signer and not vendor and wanted != profile and wanted not in self._reported_profiles:
-            self._reported_profiles.add(wanted)
+        real_profile = event.get("signature", profile)
+        # Unless --signature or a vendor decides the format, sign in the format of the event's own endpoint.
+        in_own_format = self._signer is not None and not vendor_request
+        if in_own_format and real_profile != profile and real_profile not in self._reported_profiles:
+            self._reported_profiles.add(real_profile)
             self._streams.note(
-                f"Real deliveries use the signature profile {wanted}, but this run has no valid secret for it. "
-                f"Sending Relay-Signature instead. To change that, restart with --signature {wanted}."
+                f"Real deliveries use the signature profile {real_profile}, but this run has no valid secret for it. "
+                f"Sending Relay-Signature instead. To change that, restart with --signature {real_profile}."
             )
-        in_own_format = self._signer is not None and not vendor
         if in_own_format and (problem := self._forwarder.format_problem(event)):
             self._streams.note(problem)
             in_own_format = False
         started, response, error = time.monotonic(), None, None
         try:
-            response = self._forwarder.post(event, vendor, in_own_format=in_own_format)
+            response = self._forwarder.post(event, vendor_request, in_own_format=in_own_format)
         except httpx.HTTPError as failure:
             error = str(failure) or type(failure).__name__
         duration_ms = round((time.monotonic() - started) * 1000)
@@ -353,7 +361,7 @@ class _Session:
             "signature": profile,
             "response_body": body,
             "response_truncated": is_truncated,
-            "signed_as_vendor": bool(vendor),
+            "signed_as_vendor": bool(vendor_request),
             "location": location,
         }
         result = error or (f"{status} to {location}" if location else status)
@@ -393,8 +401,11 @@ def _body_lines(response: Response) -> list[str]:
     return [f"    {line}" for line in lines]
 
 
-def _with_pauses(events: Iterable[ListenedEvent]) -> Iterator[ListenedEvent | None]:
-    """Yield events from a thread that waits for them, and None after each `KEY_POLL_SECONDS` without one."""
+def _with_idle_ticks(events: Iterable[ListenedEvent]) -> Iterator[ListenedEvent | None]:
+    """Yield the events, and None after each `KEY_POLL_SECONDS` without one, so that the caller can check the keyboard.
+
+    A thread does the waiting, because reading `events` blocks.
+    """
     fetched: queue.Queue[ListenedEvent | Exception] = queue.Queue(maxsize=1)
 
     def fetch() -> None:

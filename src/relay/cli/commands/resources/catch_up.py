@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 _NAME = r"\.*[A-Za-z0-9_-][A-Za-z0-9_.-]*"
 _MAX_ROWS = 50
 _START_ALLOWANCE = timedelta(minutes=1)
-"""An age such as `8d` is a little older by the time that it is checked."""
+"""The tolerance in checks of `--since`. A relative time such as `8d` is a little older by the time it is checked."""
 
 
 @api_command(
@@ -108,35 +108,38 @@ def command(  # noqa: PLR0913 - one argument per option
     """
     path = _hooks_path(repo, org, app_id)
     start = _start(since, after_restore)
-    names = _type_names(types)
+    type_names = _type_names(types)
     _check_api_url(api_url)
-    token = _read_credential(secret_file, app_id, streams)
+    get_token = _read_credential(secret_file, app_id, streams)
     retries = Retries(streams.note)
     source = retries.read_relay(lambda: find_resource(relay, "source", id_or_name))
     if source.get("provider") != "github":
         raise CommandFailed(f"{source['name']} is not a GitHub source. Resend its events from the sender.")
     prefix = source["type_prefix"] or "github"
-    selection = Selection(start, prefix, with_prefixes(names, [prefix]), after_restore)
-    with closing(GitHub(api_url, token, streams.note)) as github:
+    selection = Selection(start, prefix, with_prefixes(type_names, [prefix]), after_restore)
+    with closing(GitHub(api_url, get_token, streams.note)) as github:
         hooks = _find_hooks(github, path, source, streams)
         run = CatchUp(relay, github, source, hooks, retries=retries, ignore_receipts=ignore_receipts)
         missed, skipped = run.find(selection)
         if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
-        if total := len(having(missed, Result.NOT_REQUESTED)):
-            streams.warn(*retries.read_relay(lambda: list(_warnings(relay, source, selection))))
+        to_request = len(having(missed, Result.NOT_REQUESTED))
+        if to_request:
+            warnings = retries.read_relay(lambda: list(_warnings(relay, source, selection)))
+            streams.warn(*warnings)
         status = StatusLine(streams)
-        numbers = count(1)
+        counter = count(1)
         errors = []
         try:
             if not dry_run:
-                run.redeliver(missed, timeout, lambda: status.show(f"Requested {next(numbers):,} of {total:,}"))
+                run.redeliver(missed, timeout, lambda: status.show(f"Requested {next(counter):,} of {to_request:,}"))
                 streams.mark_done("the catch-up finished")
         except CommandFailed as error:
             errors.append(str(error))
         finally:
             status.show("")
-        _print(streams, source, start, missed, [event.original.guid for event in skipped], dry_run=dry_run)
+        skipped_guids = [event.original.guid for event in skipped]
+        _print_report(streams, source, start, missed, skipped_guids, dry_run=dry_run)
     if dry_run:
         return
     errors += _failures(source, missed)
@@ -145,6 +148,7 @@ def command(  # noqa: PLR0913 - one argument per option
 
 
 def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
+    """Return the path of the webhooks in GitHub's API."""
     if len([owner for owner in (repo, org, app_id) if owner is not None]) != 1:
         raise click.UsageError("Use exactly one of --repo, --org and --app-id.")
     if repo is not None and not re.fullmatch(f"{_NAME}/{_NAME}", repo):
@@ -159,8 +163,9 @@ def _hooks_path(repo: str | None, org: str | None, app_id: str | None) -> str:
 
 
 def _start(since: str | None, after_restore: bool) -> datetime:
-    """Return the start of the period. It cannot be earlier than Relay can recognize duplicate events."""
-    settings = read_settings(("retain_delivered_days", "idempotency_retention_secs"))  # They are validated together.
+    """Return the start of the period. It must lie within the window in which Relay recognizes duplicate events."""
+    # Only the first setting is used here, but the two are validated together.
+    settings = read_settings(("retain_delivered_days", "idempotency_retention_secs"))
     now, window = datetime.now(UTC), deduplication_window(settings.retain_delivered_days)
     if since is None:
         if after_restore:
@@ -221,7 +226,7 @@ def _find_hooks(github: GitHub, path: str, source: SourceShown, streams: Streams
 def _warnings(relay: ApiClient, source: SourceShown, selection: Selection) -> Iterator[str]:
     endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
     latest_only_endpoints = [endpoint for endpoint in endpoints if endpoint.get("latest_only")]
-    # Find those that subscribe to this source, by passing them as one complete page of the API's list.
+    # `review_setup` finds those that subscribe to this source. It expects a page of the API's endpoint list.
     setup = review_setup(source, {"data": latest_only_endpoints, "next_cursor": None})
     for endpoint in cast("list[EndpointShown]", setup.subscribers):
         yield f"{endpoint['name']} uses `latest_only`, so a recovered event can replace a newer one."
@@ -231,7 +236,7 @@ def _warnings(relay: ApiClient, source: SourceShown, selection: Selection) -> It
             yield "--since is before the source was created, so it covers events that were sent to an earlier URL."
 
 
-def _print(
+def _print_report(
     streams: Streams,
     source: SourceShown,
     since: datetime,
@@ -241,7 +246,8 @@ def _print(
     dry_run: bool,
 ) -> None:
     events = list(map(_document, missed))
-    recovered, total = len(having(missed, Result.RECOVERED)), count_events(len(missed), "missed ")
+    recovered = len(having(missed, Result.RECOVERED))
+    total = count_events(len(missed), "missed ")  # For example, "3 missed events".
     summary = f"Found {total}" if dry_run or not missed else f"Recovered {recovered:,} of {total}"
     rows = []
     for event in events:

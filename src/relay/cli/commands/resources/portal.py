@@ -23,7 +23,7 @@ from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECOND
 if TYPE_CHECKING:
     from relay.api_responses import PortalSessionCreated, TenantShown
 
-_SETTINGS = {
+_SETTING_FLAGS = {
     "frame_ancestors": "--frame-ancestor",
     "name": "--name",
     "logo": "--logo",
@@ -77,7 +77,7 @@ def revoke(relay: ApiClient, streams: Streams, customer: str) -> None:
     command,
     "settings",
     "relay portal settings acct_acme --frame-ancestor https://app.example.com --logo logo.png",
-    fields={f"portal/{name}": flag for name, flag in _SETTINGS.items()},
+    fields={f"portal/{name}": flag for name, flag in _SETTING_FLAGS.items()},
 )
 @click.argument("organization")
 @click.option(
@@ -98,14 +98,16 @@ def revoke(relay: ApiClient, streams: Streams, customer: str) -> None:
     help="A transport that customers can add besides HTTP, such as sqs. Can be repeated. Replaces all earlier ones.",
 )
 @click.option("--transformations/--no-transformations", default=None, help="Whether customers can write scripts.")
-@click.option("--reset", multiple=True, type=click.Choice(list(_SETTINGS)), help="Remove a setting. Can be repeated.")
+@click.option(
+    "--reset", multiple=True, type=click.Choice(list(_SETTING_FLAGS)), help="Remove a setting. Can be repeated."
+)
 def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tuple[str, ...], **options: Any) -> None:  # noqa: ANN401 - Click's values
     """Show or change who may embed an organization's portal, how it looks and what it allows."""
     given = {name: value for name, value in options.items() if value not in (None, ())}
     if "logo" in given:
         given["logo"] = _logo_url(given["logo"], streams)
     path = tenant_path(organization)
-    change = dict.fromkeys(reset) | given
+    change = dict.fromkeys(reset) | given  # None removes a setting.
     tenant: TenantShown = relay.call("PATCH", path, body={"portal": change}) if change else relay.call("GET", path)
     portal = tenant["portal"]
     if portal is None:
@@ -119,12 +121,12 @@ def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tu
     if logo:
         logo = logo.partition(";base64,")[0]  # Show an embedded image's type, not its data.
     fields = {**portal, "logo": logo}
-    show_summary(
-        streams, fields, default_fields(portal, {"transformations": False}) - {"frame_ancestors"}, verb="settings"
-    )
+    omitted = default_fields(portal, {"transformations": False}) - {"frame_ancestors"}
+    show_summary(streams, fields, omitted, verb="settings")
 
 
 def _logo_url(logo: str, streams: Streams) -> str:
+    """Return a URL unchanged, or read a file into a `data:` URL."""
     if logo.startswith(("https://", "http://", "data:")):
         return logo
     media_type = "image/webp" if logo.lower().endswith(".webp") else mimetypes.guess_type(logo)[0]

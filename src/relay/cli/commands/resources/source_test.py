@@ -83,7 +83,7 @@ def command(
     }
     tested: SourceTested = relay.call("POST", f"/v1/sources/{find_id(relay, 'source', source)}/test", body=body)
     streams.mark_done(f"the test event was accepted as {tested['receipt_id']}")
-    results = None
+    results = None  # It stays None if the results cannot be fetched.
     with best_effort(streams):
         deadline = time.monotonic() + timeout
         results = [_wait_for_result(relay, delivery["id"], deadline) for delivery in tested["deliveries"]]
@@ -94,7 +94,7 @@ def _wait_for_result(relay: ApiClient, delivery_id: str, deadline: float) -> _Re
     """Return a delivery's result once it has one, or at the deadline. A stopped endpoint is not waited for."""
     while True:
         delivery: DeliveryDetail = relay.call("GET", f"/v1/deliveries/{delivery_id}")
-        result = _result(delivery)
+        result = _classify(delivery)
         if result != "pending" or delivery["endpoint_state"] != "active" or time.monotonic() >= deadline:
             break
         time.sleep(_POLL_SECONDS)
@@ -109,7 +109,7 @@ def _wait_for_result(relay: ApiClient, delivery_id: str, deadline: float) -> _Re
     }
 
 
-def _result(delivery: DeliveryDetail) -> str:
+def _classify(delivery: DeliveryDetail) -> str:
     if delivery.get("canceled"):
         return "canceled"
     if delivery["status"] == "delivered" or delivery["waiting_for"] == "ack":
