@@ -60,6 +60,7 @@ logger = logging.getLogger(__name__)
 
 SIGN_IN = "/console/sign-in"
 SCOPE = "scope"
+"""The query parameter that limits a list to the organization's own items. It is unrelated to a key's `Scope`."""
 
 FORM_BYTES = 256 * 1024
 """Maximum size of a submitted form. It is large because a form may contain a JSON Schema."""
@@ -126,7 +127,7 @@ class PageVisit:
     """The id of the tenant that the URL names, if any. Links use the id, because a uid can be reassigned."""
     tenant_uid: str | None = None
     picker_notes: dict[str, str] = field(default_factory=dict)
-    """A hint for each kind of picker that has too many choices to offer them all."""
+    """A hint for each kind of picker (a field with a list of choices) that has too many choices to list."""
 
     @property
     def is_operator(self) -> bool:
@@ -144,13 +145,13 @@ class PageVisit:
 
     @property
     def own_client(self) -> Client:
-        """Return a client in the key's own tenant, even on a customer's page. An operator stays where it is."""
+        """Return a client in the key's own tenant, even on a customer's page. An operator gets the page's tenant."""
         assert self.visitor.caller is not None, "the user is signed in"
         return self.client if self.is_operator else Client(self.client.deps, self.visitor.caller)
 
     @property
     def spans_customers(self) -> bool:
-        """Return whether a list includes the organization's customers, as it does unless the URL has `scope=own`."""
+        """Return whether a list includes customers. An organization's list does, unless the URL has `scope=own`."""
         if self.query(SCOPE) not in {None, "own"}:
             raise bad_filter(SCOPE, "Use `own`, or omit the parameter.")
         return self.caller.is_organization and self.query(SCOPE) is None
@@ -204,7 +205,8 @@ class PageVisit:
             for event in write(snapshot):
                 yield event._replace(data=keep_tenant(event.data, self.selected_tenant))
 
-        # A poll runs with its first viewer's credential, so only viewers with the same access may share it.
+        # Viewers of the same stream share one poll, which runs with the first viewer's credential. Adding the access
+        # to the key keeps viewers with different permissions apart.
         access = (self.caller.actors_tenant, frozenset(self.caller.scopes))
         until = math.inf if self.caller.expiry is None else self.caller.expiry.until
         return feeds.stream(
@@ -222,13 +224,14 @@ class PageVisit:
 
         The token is remembered for the full session lifetime, so the form cannot be replayed within its session.
         """
-        given = self.form.text("once")
-        if not given:
+        token = self.form.text("once")
+        if not token:
             return
-        request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(given))
+        request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(token))
         # The table keeps the first random value stored for a token. Getting another one back means a duplicate.
         claim = self.deps.runtime.entropy(_CLAIM_BYTES)
-        if (await self.deps.requests.claim([(request, claim)], seconds=SESSION_SECONDS))[request] != claim:
+        stored = await self.deps.requests.claim([(request, claim)], seconds=SESSION_SECONDS)
+        if stored[request] != claim:
             raise DuplicateSubmission
 
     def with_cookie(self, response: Response) -> Response:
@@ -359,8 +362,8 @@ async def _open_visit(request: Request, visitor: Visitor, caller: Caller, reques
 async def _handle_in_owner(handler: Handler, visit: PageVisit) -> Response:
     """Run a handler. If it fails because the id in the path belongs to a customer, continue in that customer.
 
-    A read is redirected to the customer's page, even if the URL selects the organization, as it does for an operator. A
-    form is submitted again in the customer, unless the URL selects a tenant.
+    A read is redirected to the customer's page. This happens even if the URL selects the organization, as an operator's
+    URL does. For a form, the handler runs again in the customer, unless the URL selects a tenant.
     """
     request = visit.request
     is_read = request.method in _READS
@@ -368,7 +371,8 @@ async def _handle_in_owner(handler: Handler, visit: PageVisit) -> Response:
         return _keep_tenant_in_redirect(await handler(visit), visit)
     except ProblemError as rejection:
         resource = generated_id(request.path_params.get("id", ""))
-        if resource is None or rejection.problem.kind.status >= 500 or (visit.selected_tenant and not is_read):
+        may_change_tenant = is_read or not visit.selected_tenant
+        if resource is None or rejection.problem.kind.status >= 500 or not may_change_tenant:
             raise
         if (owner := await client_in_owner(visit.client, resource)) is None:
             raise
@@ -386,11 +390,15 @@ def _keep_tenant_in_redirect(response: Response, visit: PageVisit) -> Response:
 
 
 def _tenant_unavailable(request: Request, problem: Problem) -> Response:
-    """Show the error. A live update cannot show one, so it reloads its page."""
-    is_background = MEDIA_TYPE in request.headers.get("accept", "") or "hx-request" in request.headers
+    """Show why the tenant cannot be entered. A background request cannot show an error, so its page is reloaded."""
+    is_background = _wants_event_stream(request) or "hx-request" in request.headers
     if is_background and request.method in _READS:
         return _redirect(request, _relative_url(request))
     return _problem_page(request, None, problem)
+
+
+def _wants_event_stream(request: Request) -> bool:
+    return MEDIA_TYPE in request.headers.get("accept", "")
 
 
 def _without_tenant(request: Request) -> tuple[Request, str | None]:
@@ -408,7 +416,7 @@ def _relative_url(request: Request) -> str:
 
 
 def _parameter_names(request: Request) -> Iterator[str]:
-    """Yield the query parameter names to validate. The cursor parameter may repeat, so it is yielded only once."""
+    """Yield the query parameter names to validate. The page cursor `FROM` may repeat, so it is yielded once."""
     names = [name for name, _ in request.query_params.multi_items()]
     yield from (name for name in names if name not in {FLASH_PARAMETER, FROM})
     if FROM in names:
@@ -416,14 +424,14 @@ def _parameter_names(request: Request) -> Iterator[str]:
 
 
 def redirect_to_sign_in(request: Request) -> Response:
-    """Redirect to the sign-in page, which returns to the current page afterward."""
-    params = urlencode({"next": _relative_url(request)} if request.method in _READS else {"said": "session_over"})
-    return _redirect(request, f"{SIGN_IN}?{params}")
+    """Redirect to the sign-in page. A read returns to its page afterward. A form gets the message `session_over`."""
+    params = {"next": _relative_url(request)} if request.method in _READS else {"said": "session_over"}
+    return _redirect(request, f"{SIGN_IN}?{urlencode(params)}")
 
 
 def _redirect(request: Request, url: str) -> Response:
     """Redirect the whole page, even for an htmx request. For an event stream, end it so that the browser reloads."""
-    if MEDIA_TYPE in request.headers.get("accept", ""):
+    if _wants_event_stream(request):
         return ended_stream()
     if request.headers.get("hx-request"):
         # Browsers would log a 401 as an error.

@@ -3,8 +3,8 @@
 It has fewer features than the `testkit` receiver, and uses much less CPU time. The query of each URL says how to
 respond. Its only client is Relay, so it expects valid requests, one at a time on each connection.
 
-The process prints its loopback ports as JSON. SIGUSR1 prints its counters, and SIGUSR2 the arrivals. Use it through
-`sink.start_sink`.
+The process prints its loopback ports as JSON. SIGUSR1 prints its counters, and SIGUSR2 prints each delivery's arrival
+time. Use it through `sink.start_sink`.
 """
 
 from __future__ import annotations
@@ -34,6 +34,7 @@ MAX_CONNECTIONS = 4_096
 RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
 FAILED = b"HTTP/1.1 500 Internal Server Error\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nfailed"
 _THROTTLED = b"HTTP/1.1 429 Too Many Requests\r\nRetry-After: %.0f\r\nContent-Length: 0\r\n\r\n"
+# A response to SQS's SendMessage, with zeros for the message ID and the two checksums.
 _SQS_BODY = b'{"MessageId":"%b","MD5OfMessageBody":"%b","MD5OfMessageAttributes":"%b"}' % (b"0" * 36, *[b"0" * 32] * 2)
 _SQS_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(_SQS_BODY), _SQS_BODY)
 
@@ -88,7 +89,8 @@ class _Connection(asyncio.Protocol):
         if behavior.arrival == "request":
             self._record_arrival()
         roll = rng.random()
-        # Failures take the lowest rolls and delays the highest, so they overlap only if their shares exceed 1.
+        # `behavior.slow` and `behavior.fail` are shares of the requests. Failures take the lowest rolls and delays the
+        # highest, so a request gets both only if the shares add up to more than 1.
         if roll >= 1 - behavior.slow and (delay := behavior.delay + rng.random() * behavior.jitter):
             self._delayed = asyncio.get_running_loop().call_later(delay, self._respond_late, behavior, roll)
         else:

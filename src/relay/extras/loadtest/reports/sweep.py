@@ -74,8 +74,8 @@ def recommendations(sweep: SweepResult) -> list[Recommendation]:
     """Rank the varied settings by possible speedup, skipping any whose default value was not measured."""
     ranked = []
     for knob in sweep.plan.knobs:
-        rates = {_value(knob, step.configuration): drained.rate for step, drained in _drains(sweep, knob)}
-        current = _value(knob, knob.base)
+        rates = {_knob_value(knob, step.configuration): drained.rate for step, drained in _drain_results(sweep, knob)}
+        current = _knob_value(knob, knob.base)
         if len(rates) > 1 and current in rates:
             best, worst = max(rates, key=rates.__getitem__), min(rates, key=rates.__getitem__)
             gain, loss = rates[best] / rates[current], rates[worst] / rates[current]
@@ -83,15 +83,15 @@ def recommendations(sweep: SweepResult) -> list[Recommendation]:
     return sorted(ranked, key=lambda recommendation: -recommendation.gain)
 
 
-def _drains(sweep: SweepResult, knob: SweptSetting) -> list[tuple[SweepStep, DrainMeasurement]]:
+def _drain_results(sweep: SweepResult, knob: SweptSetting) -> list[tuple[SweepStep, DrainMeasurement]]:
     return [(result.step, result.drained) for result in results_for_knob(sweep, knob) if result.drained is not None]
 
 
-def _steadies(sweep: SweepResult) -> list[tuple[SweepStep, SteadyResult]]:
+def _steady_results(sweep: SweepResult) -> list[tuple[SweepStep, SteadyResult]]:
     return [(result.step, result.steady) for result in sweep.measured if result.steady is not None]
 
 
-def _value(knob: SweptSetting, configuration: SweepConfiguration) -> int:
+def _knob_value(knob: SweptSetting, configuration: SweepConfiguration) -> int:
     return int(getattr(configuration, knob.name))
 
 
@@ -99,16 +99,16 @@ def render_section(sweep: SweepResult, directory: str) -> str:
     """Render the results as a Markdown section that links to the plots in `directory`."""
     return "\n".join(
         [
-            *_machine(sweep),
+            *_machine_section(sweep),
             *_recommendations_table(sweep),
-            *(line for knob in sweep.plan.knobs for line in _knob(sweep, knob, directory)),
-            *_loads(sweep, directory),
-            *_errors(sweep),
+            *(line for knob in sweep.plan.knobs for line in _knob_section(sweep, knob, directory)),
+            *_loads_section(sweep, directory),
+            *_errors_section(sweep),
         ]
     )
 
 
-def _machine(sweep: SweepResult) -> Iterator[str]:
+def _machine_section(sweep: SweepResult) -> Iterator[str]:
     machine, plan = sweep.machine, sweep.plan
     yield "### Test machine"
     yield ""
@@ -156,13 +156,13 @@ def _knob_label(knob: SweptSetting) -> str:
     return f"{knob.called}, with {knob.delay * 1000:.0f} ms receivers" if knob.delay else knob.called
 
 
-def _knob(sweep: SweepResult, knob: SweptSetting, directory: str) -> Iterator[str]:
-    drains = _drains(sweep, knob)
+def _knob_section(sweep: SweepResult, knob: SweptSetting, directory: str) -> Iterator[str]:
+    drains = _drain_results(sweep, knob)
     if not drains:
         return
     yield f"### Drain rate by {_knob_label(knob)}"
     yield ""
-    yield f"![Deliveries per second by {_plain(knob)}]({directory}/{plot_name(knob)})"
+    yield f"![Deliveries per second by {_plain_name(knob)}]({directory}/{plot_name(knob)})"
     yield ""
     base = knob.base
     yield (
@@ -174,20 +174,20 @@ def _knob(sweep: SweepResult, knob: SweptSetting, directory: str) -> Iterator[st
     yield "| value | deliveries/s | dispatcher, µs each | PostgreSQL, µs each | WAL bytes each | commits each |"
     yield "|---|---|---|---|---|---|"
     for step, drained in drains:
-        yield f"| {_value(knob, step.configuration):,} | {_cells(drained)} |"
+        yield f"| {_knob_value(knob, step.configuration):,} | {_drain_cells(drained)} |"
     yield ""
 
 
-def _cells(drained: DrainMeasurement) -> str:
+def _drain_cells(drained: DrainMeasurement) -> str:
     return (
         f"{drained.rate:,.0f} | {drained.dispatcher_us:.0f} | {drained.postgres_us:.0f} | {drained.wal_bytes:,.0f} |"
         f" {drained.commits:.3f}"
     )
 
 
-def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
-    steadies = _steadies(sweep)
-    if not steadies:
+def _loads_section(sweep: SweepResult, directory: str) -> Iterator[str]:
+    steady_results = _steady_results(sweep)
+    if not steady_results:
         return
     yield "### Steady loads"
     yield ""
@@ -200,15 +200,16 @@ def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
     yield ""
     yield f"| events/s | gateways | dispatchers | until | {' | '.join(ALL_PERCENTILES)} | backlog | lost, duplicates |"
     yield "|---|---|---|---|" + "---|" * (len(ALL_PERCENTILES) + 2)
-    for _, steady in steadies:
+    for _, steady in steady_results:
         load = steady.load
         backlog = ""
         if steady.queue is not None:
             backlog = "flat" if steady.queue.is_flat else "grows"
-        start = f"| {load.rate:,.0f} | {load.gateways} | {load.dispatchers} |"
+        load_cells = f"| {load.rate:,.0f} | {load.gateways} | {load.dispatchers} |"
         errors = f"{steady.lost}, {steady.duplicates}"
-        yield f"{start} 202 | {_percentile_cells(steady.answered_ms)} | {backlog} | {errors} |"
-        yield f"{start} endpoint's 200 | {_percentile_cells(steady.arrived_ms)} |  |  |"
+        # Each load has two rows: the latency until Relay's 202, and until the endpoint's 200.
+        yield f"{load_cells} 202 | {_percentile_cells(steady.answered_ms)} | {backlog} | {errors} |"
+        yield f"{load_cells} endpoint's 200 | {_percentile_cells(steady.arrived_ms)} |  |  |"
     yield ""
 
 
@@ -216,7 +217,7 @@ def _percentile_cells(milliseconds: dict[str, float]) -> str:
     return " | ".join(f"{milliseconds[name]:.1f}" for name in ALL_PERCENTILES)
 
 
-def _errors(sweep: SweepResult) -> Iterator[str]:
+def _errors_section(sweep: SweepResult) -> Iterator[str]:
     if errors := sweep.errors():
         yield "### Errors"
         yield ""
@@ -229,20 +230,20 @@ def plots(sweep: SweepResult) -> dict[str, str]:
     charts = {}
     for knob in sweep.plan.knobs:
         values = [
-            plot.Bar(f"{_value(knob, step.configuration):,}", drained.rate, step.configuration == knob.base)
-            for step, drained in _drains(sweep, knob)
+            plot.Bar(f"{_knob_value(knob, step.configuration):,}", drained.rate, step.configuration == knob.base)
+            for step, drained in _drain_results(sweep, knob)
         ]
         if values:
             delay = f", with {knob.delay * 1000:.0f} ms receivers" if knob.delay else ""
             charts[plot_name(knob)] = plot.bar_chart(
                 f"Deliveries per second{delay}",
-                f"{_plain(knob)} (the baseline is highlighted)",
+                f"{_plain_name(knob)} (the baseline is highlighted)",
                 values,
             )
     gateways, dispatchers = _plotted_processes(sweep)
     lines = [
-        _line(step, steady)
-        for step, steady in _steadies(sweep)
+        _latency_line(step, steady)
+        for step, steady in _steady_results(sweep)
         if (step.configuration.gateways, step.configuration.dispatchers) == (gateways, dispatchers)
     ]
     if lines:
@@ -263,7 +264,7 @@ def _plotted_processes(sweep: SweepResult) -> tuple[int, int]:
     return default if default in sweep.plan.loads else sweep.plan.loads[0]
 
 
-def _line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
+def _latency_line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
     times = Histogram.decode(steady.arrived)
     points = tuple((quantile, times.seconds_at(quantile) * 1000) for quantile in _QUANTILES)
     return plot.LineSeries(f"{step.rate:,.0f} events/s", tuple((quantile, ms) for quantile, ms in points if ms > 0))
@@ -273,7 +274,7 @@ def plot_name(knob: SweptSetting) -> str:
     return f"{knob.name.replace('_', '-')}.svg"
 
 
-def _plain(knob: SweptSetting) -> str:
+def _plain_name(knob: SweptSetting) -> str:
     return knob.called.replace("`", "")
 
 

@@ -162,7 +162,10 @@ class StepResult:
 
 @dataclass(slots=True)
 class SweepResult:
-    """The results of a sweep so far. `seconds` is the elapsed time."""
+    """The results of a sweep so far.
+
+    `steps` is the number of planned steps, `seconds` is the elapsed time, and `form` names the result file's format.
+    """
 
     plan: SweepPlan
     machine: MachineInfo
@@ -263,10 +266,10 @@ def describe_step(step: SweepStep) -> str:
     return f"draining a backlog with {step.knob.replace('_', ' ')} = {getattr(configuration, step.knob)}"
 
 
-def _time_remaining(elapsed: float, done: int, number: int) -> str:
+def _time_remaining(elapsed: float, done: int, total: int) -> str:
     if not done:
         return ""
-    minutes, seconds = divmod(round(elapsed / done * (number - done)), 60)
+    minutes, seconds = divmod(round(elapsed / done * (total - done)), 60)
     return f" (about {minutes}:{seconds:02} min left)"
 
 
@@ -287,8 +290,9 @@ def _run_step(plan: SweepPlan, step: SweepStep) -> StepResult:
 
 
 def _load(plan: SweepPlan, step: SweepStep) -> LoadSpec:
-    processes = step.configuration
-    return LoadSpec(step.rate, plan.seconds, 1, plan.payload_bytes, processes.gateways, processes.dispatchers)
+    gateways, dispatchers = step.configuration.gateways, step.configuration.dispatchers
+    endpoints = 1
+    return LoadSpec(step.rate, plan.seconds, endpoints, plan.payload_bytes, gateways, dispatchers)
 
 
 async def _measure_drain(plan: SweepPlan, step: SweepStep, env: BenchEnvironment) -> DrainMeasurement:

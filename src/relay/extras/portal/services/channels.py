@@ -10,7 +10,7 @@ MAX_EVENTS = 200
 
 @query(portal=True)
 async def recent_channels(ctx: Context) -> list[str] | None:
-    """Return the channels of the tenant's newest events, or None if it has no event that could show them."""
+    """Return the channels of the tenant's newest events, or None if it has no events or those are all erased."""
     samples = ctx.deps.store(StoredEvents).samples
     events = await samples.describe([ctx.tenant], list(await samples.of_tenant(ctx.tenant, MAX_EVENTS)))
     if all(event.is_erased for event in events):

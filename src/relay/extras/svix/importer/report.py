@@ -32,7 +32,8 @@ class Item:
     reasons: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self.url = self.url and mask_url(_USER_INFO.sub(MASK, self.url, count=1))
+        if self.url:
+            self.url = mask_url(_USER_INFO.sub(MASK, self.url, count=1))
 
     def skip(self, reason: object) -> None:
         self.outcome, self.reasons = "skipped", [str(reason)]
@@ -40,9 +41,10 @@ class Item:
 
 @dataclass
 class Report:
-    """The number of the source's items by kind and outcome, and the items that need attention.
+    """The number of Svix's items by kind and outcome, and three lists of items that need attention.
 
-    `problems` were not copied completely, `leftovers` were deleted in Svix, and `warnings` could not be checked.
+    The items in `problems` were not copied completely. Those in `leftovers` were deleted in Svix. Those in `warnings`
+    have something that the import could not check.
     """
 
     counts: dict[Kind, dict[Outcome, int]] = field(

@@ -24,17 +24,17 @@ from relay.wording.repairs import SkipRemedy
 from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn
 
 _NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
-_SLOW = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)
+_DELAYED = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)
 
-_CAUSES = {
+_PLAIN_CAUSES = {
     Code.RETRY: "",
     Code.BREAKER: "Requests to this endpoint keep failing, so Relay waits longer between them.",
     Code.RATE_LIMIT: "The endpoint's rate limit is reached.",
     Code.ENDPOINT_CONCURRENCY: "The endpoint's concurrency limit is reached.",
 }
-"""Plainer replacements for the diagnosis's causes."""
+"""Plainer replacements for the diagnosis's causes. An empty one hides the cause."""
 
-_SCHEDULED = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.RATE_LIMIT, Code.QUEUED)
+_HAS_DUE_TIME = (Code.SCHEDULED, Code.RETRY, Code.BREAKER, Code.RETRY_AFTER, Code.RATE_LIMIT, Code.QUEUED)
 
 _EVENT_STATES = {
     Code.DELIVERED: Status("Delivered", "good"),
@@ -52,7 +52,11 @@ _EVENT_STATES = {
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The top of an event's page. `delivery` is the unacknowledged delivery that it describes, if any."""
+    """The summary at the top of an event's page.
+
+    `delivery` is the unacknowledged delivery that it describes, if any. `status` is the whole event's. `tone` is the
+    severity of the summary itself, such as "warn" or "bad".
+    """
 
     code: Code
     status: Status
@@ -70,7 +74,10 @@ class Verdict:
 
 
 class Action(NamedTuple):
-    """A link, or a form that acts at once if `is_immediate`. `consumer` limits it to one endpoint."""
+    """A link, or a form that acts at once if `is_immediate`.
+
+    `scope` is the permission that the action requires. `consumer` limits the action to one endpoint.
+    """
 
     label: str
     url: str
@@ -92,11 +99,11 @@ def verdict(snapshot: ReceiptSnapshot) -> Verdict:
     code = explanation.code
     if code in _NEEDS_AN_OPERATOR:
         tone = "bad"
-    elif code in _SLOW:
+    elif code in _DELAYED:
         tone = "warn"
     else:
         tone = delivery_status(snapshot, delivery).tone
-    due_at = delivery.next_attempt_at if code in _SCHEDULED and explanation.next_step else None
+    due_at = delivery.next_attempt_at if code in _HAS_DUE_TIME and explanation.next_step else None
     return Verdict(
         code=code,
         status=wording.ERASED if receipt.erased_at else delivery_status(snapshot, urgent),
@@ -117,22 +124,27 @@ def current_error(snapshot: ReceiptSnapshot, delivery: DeliveryShown) -> str | N
 
 
 def _why(delivery: DeliveryShown, explanation: Explanation) -> str:
-    cause = _CAUSES.get(explanation.code, _sentence(explanation.cause))
+    """Return the cause as a sentence. Add the result of the latest try, unless that try has an error code."""
+    cause = _PLAIN_CAUSES.get(explanation.code, _sentence(explanation.cause))
     if delivery.waiting_for_event and explanation.code in (Code.ORDER, Code.BEHIND_DEAD_LETTER):
         cause = "The endpoint receives events in order, and an earlier event is ahead."
     if explanation.code is Code.TRANSFORMATION_FAILED and explanation.error == explanation.code:
-        cause = ""
+        cause = ""  # The error already says this.
     return cause if explanation.error else f"{cause} {explanation.last_try}".strip()
 
 
 def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
-    """Split the diagnosis, which reads "Headline: cause. Next step." or "Headline. Reason.", into a verdict."""
+    """Build the verdict on the whole event by splitting the text of its diagnosis.
+
+    The text reads either "Headline: cause. Next step." or "Headline. Reason."
+    """
     diagnosis, deliveries = snapshot.receipt.diagnosis, snapshot.receipt.deliveries
-    first, _, rest = escape_controls(diagnosis.text).partition(". ")
-    headline, _, cause = first.removesuffix(".").partition(": ")
+    first_sentence, _, rest = escape_controls(diagnosis.text).partition(". ")
+    headline, _, cause = first_sentence.removesuffix(".").partition(": ")
     if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED, Code.SUPERSEDED):
         # Replace the endpoint's name with its label.
-        before, _, after = first.removesuffix(".").partition(f" to {escape_controls(deliveries[0].consumer)}")
+        to_endpoint = f" to {escape_controls(deliveries[0].consumer)}"
+        before, _, after = first_sentence.removesuffix(".").partition(to_endpoint)
         suffix, _, cause = after.partition(": ")
         headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
     is_partial = diagnosis.code is Code.DELIVERED and snapshot.receipt.outcome == "closed_incomplete"
@@ -154,7 +166,7 @@ def delivery_status(snapshot: ReceiptSnapshot, delivery: DeliveryShown) -> Statu
 
 
 def can_redrive(delivery: DeliveryShown) -> bool:
-    """Return whether re-driving the receipt would send this delivery again."""
+    """Return whether the event's `redrive` action would send this delivery again."""
     if delivery.acked_at is not None or delivery.reason == "erased" or has_no_endpoint(as_json(delivery)):
         return False
     match delivery.status:
@@ -180,9 +192,9 @@ def actions(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str) 
     main = list(_remedies(snapshot, subject, url))
     others: list[Action] = []
     if subject is None:
-        main = [*_skip_remedies(receipt), *main]
+        main = [*_skipped_endpoint_actions(receipt), *main]
     else:
-        others += _skip_remedies(receipt)
+        others += _skipped_endpoint_actions(receipt)
     finished = [delivery for delivery in receipt.deliveries if can_resend(receipt, delivery)]
     # A delivery is "withdrawn" if a user canceled it or a newer event replaced it.
     resendable = [delivery for delivery in finished if not is_withdrawn(as_json(delivery))]
@@ -221,8 +233,8 @@ def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str
         yield Action(label, f"{url}/redrive", Scope.SUPPORT, is_immediate=is_immediate)
 
 
-def _skip_remedies(receipt: ReceiptDetail) -> Iterator[Action]:
-    """Yield the link to the form that takes the next step for an endpoint that the event skipped."""
+def _skipped_endpoint_actions(receipt: ReceiptDetail) -> Iterator[Action]:
+    """If the event skipped a disabled endpoint, yield a link to the form that remedies that."""
     if (skipped := receipt.skipped_endpoint) is None:
         return
     page = f"/console/endpoints/{skipped.endpoint_id}"
@@ -242,21 +254,23 @@ def _is_safe_to_resend(delivery: DeliveryShown) -> bool:
 
 
 def _delivery_actions(snapshot: ReceiptSnapshot, delivery: DeliveryShown, url: str) -> Iterator[Action]:
+    """Yield the actions that apply to the selected delivery alone."""
     receipt, label = snapshot.receipt, snapshot.label(delivery)
-    only = delivery.consumer
+    endpoint = delivery.consumer
     if can_redrive(delivery) and sum(map(can_redrive, receipt.deliveries)) > 1:
-        yield Action(f"Resend only to {label}", f"{url}/redrive", Scope.SUPPORT, only, _is_safe_to_resend(delivery))
+        is_safe = _is_safe_to_resend(delivery)
+        yield Action(f"Resend only to {label}", f"{url}/redrive", Scope.SUPPORT, endpoint, is_immediate=is_safe)
     if can_resend(receipt, delivery) and len(receipt.deliveries) > 1:
-        yield Action(f"Resend only to {label}", f"{url}/resend", Scope.SUPPORT, only)
+        yield Action(f"Resend only to {label}", f"{url}/resend", Scope.SUPPORT, endpoint)
     elif can_resend(receipt, delivery) and is_withdrawn(as_json(delivery)):
-        yield Action("Send anyway", f"{url}/resend", Scope.SUPPORT, only)
+        yield Action("Send anyway", f"{url}/resend", Scope.SUPPORT, endpoint)
     if delivery.status == "pending":
-        only_for = f" for {label}" if len(receipt.deliveries) > 1 else ""
-        yield Action(f"Send now{only_for}", f"{url}/send-now", Scope.SUPPORT, only)
-        yield Action(f"Cancel delivery{only_for}", f"{url}/cancel", Scope.ADMIN, only)
+        for_endpoint = f" for {label}" if len(receipt.deliveries) > 1 else ""
+        yield Action(f"Send now{for_endpoint}", f"{url}/send-now", Scope.SUPPORT, endpoint)
+        yield Action(f"Cancel delivery{for_endpoint}", f"{url}/cancel", Scope.ADMIN, endpoint)
     if delivery.status != "delivered" and delivery.waiting_for == "ack":
-        yield Action("Acknowledge", f"{url}/ack", Scope.INGEST, only)
+        yield Action("Acknowledge", f"{url}/ack", Scope.INGEST, endpoint)
     if is_dead(as_json(delivery)) and _count_dead(receipt) > 1:
-        yield Action(f"Discard only for {label}", f"{url}/discard", Scope.ADMIN, only)
+        yield Action(f"Discard only for {label}", f"{url}/discard", Scope.ADMIN, endpoint)
     if not has_no_endpoint(as_json(delivery)):
         yield Action("View endpoint", f"/console/endpoints/{delivery.endpoint_id}")

@@ -39,8 +39,10 @@ def _read_expect_every(text: str) -> int | None:
 
 
 def edited_options(form: Form, provider: Provider, source: Document) -> dict[str, object]:
-    """Return only the options that differ from the source's."""
-    saved = submitted_options(Form({name: [text] for name, text in saved_values(source).items()}), provider)
+    """Return only the submitted options that differ from the source's saved ones."""
+    # Read the saved options through a form too, so that both sides are normalized in the same way.
+    unedited_form = Form({name: [text] for name, text in saved_values(source).items()})
+    saved = submitted_options(unedited_form, provider)
     return {name: value for name, value in submitted_options(form, provider).items() if value != saved[name]}
 
 
