@@ -18,7 +18,7 @@ QUERY_TIMEOUT_SECONDS = 30.0
 
 _OPTIONS = ("--no-psqlrc", "--no-password", "--quiet", "--tuples-only", "--no-align", "--field-separator=\t")
 # Writes must not wait for standbys, because the write may be needed to repair those standbys.
-_SESSION = "-c synchronous_commit=local -c client_min_messages=error"
+_SESSION_SETTINGS = "-c synchronous_commit=local -c client_min_messages=error"
 
 
 class QueryFailed(EmbeddedError):
@@ -36,20 +36,22 @@ class PsqlClient:
 
     def query(self, statement: str, *, timeout: float = QUERY_TIMEOUT_SECONDS) -> list[list[str]]:
         """Run one statement and return its rows as text. May raise `QueryFailed`."""
-        login = program_environment(
+        environment = program_environment(
             PGHOST=str(self.sockets),
             PGPORT=str(PORT),
             PGUSER=self.role,
-            PGDATABASE=OWNER,
+            PGDATABASE=OWNER,  # The database has the same name as its owner.
             PGPASSWORD=self.password.expose(),
             # SCRAM proves that the server knows the password, so another process cannot impersonate the server.
             PGREQUIREAUTH="scram-sha-256",
             PGCONNECT_TIMEOUT=f"{timeout:.0f}",
-            PGOPTIONS=_SESSION,
+            PGOPTIONS=_SESSION_SETTINGS,
         )
         command = [self.programs.path("psql"), *_OPTIONS, f"--command={statement}"]
         try:
-            result = subprocess.run(command, env=login, check=True, capture_output=True, text=True, timeout=timeout)
+            result = subprocess.run(
+                command, env=environment, check=True, capture_output=True, text=True, timeout=timeout
+            )
         except subprocess.CalledProcessError as error:
             raise QueryFailed(error.stderr.strip()) from error
         except (OSError, subprocess.TimeoutExpired) as error:

@@ -19,14 +19,20 @@ PRUNE_SECONDS = 1.05
 """Just over libcurl's minimum interval, so that it skips no check."""
 
 CHECKS_PER_TRIM = 4
-"""How often to return freed memory to the system. The allocator would keep it, and returning it takes up to 2 ms."""
+"""Freed memory is returned to the system once in this many checks, which takes up to 2 ms.
+
+The allocator would otherwise keep it.
+"""
 
 UNREACHABLE_URL = "http://prune.onion/"
 """Resolvers reject `.onion` names (RFC 7686), so no pooled connection can match this URL."""
 
 
 class PoolPruner:
-    """A timer that passes a dummy transfer to `run_once`, until the most recently used connection has expired."""
+    """A timer that makes libcurl check its pool, by passing a dummy transfer to `run_once` every `PRUNE_SECONDS`.
+
+    The timer stops once the most recently used connection has expired.
+    """
 
     def __init__(
         self,
@@ -46,7 +52,7 @@ class PoolPruner:
         curl.setopt(pycurl.URL, UNREACHABLE_URL)
         curl.setopt(pycurl.NOSIGNAL, 1)
         curl.setopt(pycurl.PROXY, "")
-        curl.setopt(pycurl.RESOLVER_START_FUNCTION, lambda: 1)
+        curl.setopt(pycurl.RESOLVER_START_FUNCTION, lambda: 1)  # A nonzero result aborts the name lookup.
         curl.setopt(pycurl.OPENSOCKETFUNCTION, lambda _purpose, _address: pycurl.SOCKET_BAD)
         curl.setopt(pycurl.MAXAGE_CONN, idle_seconds)
         curl.setopt(pycurl.MAXLIFETIME_CONN, lifetime_seconds)
@@ -67,5 +73,5 @@ class PoolPruner:
         self._checks_left -= 1
         self._timer = self._loop.call_later(PRUNE_SECONDS, self._check) if self._checks_left else None
         self._run_once(self._curl)
-        if self._timer is None or not self._checks % CHECKS_PER_TRIM:
+        if self._timer is None or self._checks % CHECKS_PER_TRIM == 0:
             return_free_memory()

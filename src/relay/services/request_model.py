@@ -4,9 +4,9 @@ Validation runs on the event loop, and pydantic builds an error for every invali
 hold a million of them. These rules bound that work without rejecting any valid request:
 
 - A list or map that exceeds its `max_length` is rejected before its elements are read.
-- Any other is validated in slices, up to the first slice that has an error.
+- Any other list or map is validated in slices, up to the first slice that has an error.
 - Only as many unknown fields are examined as a response can list.
-- A field whose own validator reads nested values declares `could_fit_in`.
+- A field whose own validator reads nested values is annotated with `could_fit_in`, which limits their number.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ def _validate_list(value: list[Any], validate: core_schema.ValidatorFunctionWrap
 def _guard_collections(schema: dict[str, Any]) -> None:
     """Wrap every list and map in a pydantic core schema with a `_CollectionGuard`, in place."""
     if isinstance(schema.get("function", {}).get("function"), _CollectionGuard):
-        return  # Pydantic reuses a model's schema wherever the model is nested.
+        return  # It is already wrapped, because pydantic reuses a model's schema wherever the model is nested.
     children = [schema[key] for key in ("schema", "items_schema", "values_schema") if key in schema]
     for child in (*children, *schema.get("fields", {}).values()):
         _guard_collections(child)

@@ -1,7 +1,10 @@
 """Read and change the files of one series in the backup directory.
 
-A series is the numbered backups of one installation. A copy of that installation has the same series ID, so the series'
-owner keeps renewing a claim file in the directory. A partial file is one that is still being written.
+A series is the numbered backups of one installation. A copy of that installation has the same series ID, so both could
+write the same series. To prevent that, the owner keeps renewing a claim file in the directory. The file holds the time
+of the renewal and the start time of the owner's process.
+
+A partial file is one that is still being written.
 """
 
 from __future__ import annotations
@@ -64,7 +67,7 @@ class SeriesDirectory:
         return files
 
     def prepare(self) -> None:
-        """Create the directory. Report one that is read-only now, not when the next backup is due."""
+        """Create the directory. Check now that it is writable, so that the error does not wait for the next backup."""
         with suppress(FileExistsError):  # If it is not a directory, using it gives a clearer error.
             self.path.mkdir(mode=0o700, parents=True)
         if not os.access(self.path, os.W_OK):
@@ -76,9 +79,10 @@ class SeriesDirectory:
             at, started = (datetime.strptime(word, _CLAIM_FORMAT) for word in words)  # noqa: DTZ007 - The format has a zone.
         except FileNotFoundError:
             return None
-        except ValueError:  # A damaged claim may be another copy's, so it must win.
-            # The latest claim from the earliest started process wins over every other.
-            return Claim(datetime.max.replace(tzinfo=UTC), datetime.min.replace(tzinfo=UTC))
+        except ValueError:
+            # A damaged claim may be another copy's, so return one that beats every other: the latest possible claim,
+            # from the process that started earliest.
+            return Claim(at=datetime.max.replace(tzinfo=UTC), started=datetime.min.replace(tzinfo=UTC))
         return Claim(at, started)
 
     def write_claim(self, claim: Claim) -> None:

@@ -146,9 +146,9 @@ def diagnose_port(
 def _port_in_use_finding(
     check: str, bind: BindAddress, text: str, scheme: str, *, required: bool, within: float
 ) -> Finding:
-    """Check that the process listening on the port is Relay, by requesting a route without GET.
+    """Check that the process listening on the port is Relay, by sending a GET to a route that does not allow one.
 
-    Many servers respond to `/healthz` as Relay does, but few have its problem documents.
+    Many servers respond to `/healthz` as Relay does, but few return errors in its JSON format.
     """
     url = local_url(bind, scheme)
     try:

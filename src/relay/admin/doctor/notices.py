@@ -22,6 +22,7 @@ async def diagnose_notices(database: Database) -> Findings:
     setup = NoticeSetup(database)
     try:
         settings = await setup.settings()
+        # One extra tenant shows whether there are more than the warning can name.
         return _findings(await setup.unnotified_tenants(_MAX_NAMED + 1, sends_email=settings.may_send_email))
     except StoreUnavailable as error:
         return (warning(CHECK, f"Not checked. {one_line(error)}"),)

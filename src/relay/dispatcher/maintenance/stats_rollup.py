@@ -35,4 +35,5 @@ class StatsRollup:
             while await self.store.prune(batch=BATCH) >= BATCH:
                 pass
             self._rollup_due = self.monotonic() + self.rollup_seconds
-        return Round(has_more=await self.store.compact_attempts(batch=BATCH) >= BATCH)
+        compacted = await self.store.compact_attempts(batch=BATCH)
+        return Round(has_more=compacted >= BATCH)

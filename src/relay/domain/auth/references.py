@@ -69,7 +69,7 @@ def is_reference(text: str) -> bool:
 
 
 def uid_first(text: str) -> str | UidOrId:
-    """Return a reference that finds the customer with this uid, even if it looks like an ID."""
+    """Wrap a uid that starts with `acct_` in `UidOrId`, so that it is tried as a uid first. Return other text as is."""
     return UidOrId(text) if text.startswith(ID_PREFIX) and _UID.fullmatch(text) else text
 
 

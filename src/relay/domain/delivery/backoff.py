@@ -20,7 +20,10 @@ MAX_OWN_ATTEMPTS = 1_000
 """The highest `max_attempts` that an endpoint can have."""
 
 MAX_EXTRA_DELAY_SECONDS = 300.0
-"""The longest delay before an attempt beyond the planned ones. Otherwise, a long schedule would go on for months."""
+"""The longest delay once free attempts have taken a delivery past its planned number. See `free_retry_delay`.
+
+Without this cap, a long schedule would go on for months.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +132,7 @@ def free_retry_delay(policy: RetryPolicy, *, attempt: int, draw: float, retry_af
 
 @lru_cache(maxsize=256)
 def planned_retries(policy: RetryPolicy) -> tuple[int, float]:
-    """Return the number of attempts, and the seconds until the last one if each fails at once and nothing waits."""
+    """Return the number of attempts that the policy allows, and the sum of the delays between them, before jitter."""
     attempts, seconds = 1, 0.0
     while attempts < policy.max_attempts:
         next_attempt_at = seconds + _base_delay(policy, attempts)

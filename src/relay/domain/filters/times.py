@@ -16,6 +16,7 @@ _TIME = re.compile(
 )
 
 EARLIEST_TIME = "0001-01-01T00:00+23:59"
+"""The start of year 1 with the largest offset from UTC."""
 
 
 class Instant(NamedTuple):

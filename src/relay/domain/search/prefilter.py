@@ -1,8 +1,8 @@
-"""Build the patterns with which PostgreSQL rules out events in a search. They may pass too many, but never too few.
+"""Build the patterns with which PostgreSQL rules out events in a search. They never rule out a real match.
 
-The input is the search's "needles": its text with case and spacing normalized ("folded"). An event can spell each
-character in several ways, such as in another case, as a JSON escape, or percent-encoded in a form. The regular
-expressions match every spelling of a few short pieces of the text.
+The input is the search's "needles": variants of its text, with case and spacing normalized ("folded"). An event can
+spell each character in several ways, such as in another case, as a JSON escape, or percent-encoded in a form body. The
+regular expressions match every spelling of a few short "pieces" of the text, so they also let some other events pass.
 
 The patterns apply to `lower(encode(bytes, 'escape'))`. That text is ASCII, so the database's locale does not matter. It
 has a backslash wherever the event has a JSON escape or a character beyond ASCII.
@@ -25,7 +25,10 @@ _PIECE_LENGTH = 8
 _MAX_PIECES = 6
 
 _LEAD_LENGTH = 3
-"""A letter beyond ASCII has a much longer expression, so a few such letters are tried before the whole piece."""
+"""The length of the "lead", an extra piece of non-ASCII letters that is tried first.
+
+It is short because such a letter has a much longer expression than an ASCII one.
+"""
 
 # The characters that JSON can write as a backslash and one character.
 _SHORT_ESCAPES = '"\\/\b\f\n\r\t'
@@ -37,11 +40,11 @@ _CASED_CODE_POINTS = 0x20000
 class Prefilter(NamedTuple):
     """The conditions that a matching event meets.
 
-    A form matches all of `form_regexes`. Any other event matches all `regexes`. They are slow, so two cheaper
-    conditions come first:
+    A form-encoded event matches all `form_regexes`. Any other event matches all `regexes`. Those are slow, so two
+    cheaper conditions come first:
 
-    - The event matches one of `like_patterns`, or has a JSON escape that ends in one of the two-digit `ascii_codes`.
-    - It matches one of `letter_patterns`, which are the spellings of one letter beyond ASCII, if there are any.
+    - The event matches one of `like_patterns`, or has a JSON escape that ends in one of the hexadecimal `ascii_codes`.
+    - It matches one of `letter_patterns`, unless that list is empty. They are the spellings of one non-ASCII letter.
     """
 
     like_patterns: list[bytes]
@@ -68,9 +71,11 @@ def _like_pattern(needle: str) -> bytes:
     parts = []
     for at, letter in enumerate(needle):
         if not letter.isascii():
-            # A run of non-ASCII characters is stored with at least one backslash.
-            parts.append(r"%\\%" if needle[max(at - 1, 0) : at].isascii() else "")
+            # A run of non-ASCII characters is stored with at least one backslash, so require one for the whole run.
+            starts_run = at == 0 or needle[at - 1].isascii()
+            parts.append(r"%\\%" if starts_run else "")
         elif letter in f" \0{_SHORT_ESCAPES}" or not _characters_at(needle, at)[0].isascii():
+            # The event may omit or escape this character, or have a non-ASCII one that folds to it.
             parts.append("%")
         else:
             parts.append(f"\\{letter}" if letter in "%_" else letter)
@@ -78,7 +83,10 @@ def _like_pattern(needle: str) -> bytes:
 
 
 def _ascii_codes(needles: Sequence[str]) -> list[str]:
-    """Return the codes of the characters that a `_like_pattern` misses if the event escapes them."""
+    """Return the hexadecimal codes of the needles' ordinary ASCII characters, in both cases.
+
+    An event may write such a character as a JSON escape, which a `_like_pattern` does not match.
+    """
     codes = set()
     for letter in "".join(needles):
         if letter.isascii() and letter not in f" {_SHORT_ESCAPES}":
@@ -96,27 +104,32 @@ def _letter_patterns(pieces: Sequence[str]) -> list[bytes]:
                 required.append(characters)
     patterns = []
     for character in min(required, key=len, default=""):
-        stored = "".join(rf"\\{byte:03o}" for byte in character.encode())
-        last_unit = character.encode("utf-16-be")[-2:].hex()
-        patterns += [f"%{stored}%".encode(), rf"%\\u{last_unit}%".encode()]
+        # The character is stored as the octal escapes of its UTF-8 bytes, or as one or two JSON escapes.
+        as_octal = "".join(rf"\\{byte:03o}" for byte in character.encode())
+        last_utf16_unit = character.encode("utf-16-be")[-2:].hex()
+        patterns += [f"%{as_octal}%".encode(), rf"%\\u{last_utf16_unit}%".encode()]
     return patterns
 
 
 def _common_pieces(needles: Sequence[str]) -> list[str]:
-    """Sample pieces that every needle has. The last comes first, because values differ more than names and prefixes."""
+    """Cut the first needle into pieces, and return an evenly spaced sample of those that every needle contains.
+
+    The pieces run from the end of the text, because a value at the end rules out more events than a name or a prefix.
+    """
     text = needles[0].strip(" ")
     common = []
     for end in range(len(text), 0, -_PIECE_LENGTH):
-        start = max(end - _PIECE_LENGTH, 0)  # The first piece overlaps the next, because a short one rules out little.
+        # The leftmost piece may overlap its neighbor, because a shorter piece would rule out little.
+        start = max(end - _PIECE_LENGTH, 0)
         piece = text[start : start + _PIECE_LENGTH].strip(" ")
         if all(piece in needle for needle in needles):
             common.append(piece)
-    stride = 1 + len(common) // _MAX_PIECES
+    stride = 1 + len(common) // _MAX_PIECES  # This leaves at most `_MAX_PIECES`.
     return common[::stride]
 
 
 def _with_lead(pieces: list[str]) -> list[str]:
-    """Put the first letters of the first piece in front, if they are all beyond ASCII."""
+    """Add the start of the first piece as an extra piece in front, if that start has no ASCII character."""
     if not pieces or len(pieces[0]) <= _LEAD_LENGTH:
         return pieces
     lead = pieces[0][:_LEAD_LENGTH]
@@ -124,7 +137,7 @@ def _with_lead(pieces: list[str]) -> list[str]:
 
 
 def _regex(piece: str, *, in_form: bool) -> str:
-    """Match every spelling of a folded text."""
+    """Return a regular expression for every spelling of a folded text."""
     parts = []
     for at, letter in enumerate(piece):
         if letter == " ":
@@ -132,7 +145,7 @@ def _regex(piece: str, *, in_form: bool) -> str:
             continue
         characters, is_optional = _characters_at(piece, at)
         parts.append(_any_character(characters, in_form) + ("?" if is_optional else ""))
-        if letter == "i":
+        if letter == "i":  # Folding removes a combining dot after an `i`.
             parts.append(_any_character(DOT_ABOVE, in_form) + "?")
     return "".join(parts)
 
@@ -144,7 +157,9 @@ def _characters_at(folded: str, at: int) -> tuple[str, bool]:
     """
     characters, is_optional = folded[at], False
     for original, before, after in _originals().get(folded[at], ()):
-        left, right = folded[max(at - len(before), 0) : at], folded[at + 1 : at + 1 + len(after)]
+        # `original` folds to `before`, this letter and `after`. Any neighbors in the text must agree with those.
+        left = folded[max(at - len(before), 0) : at]
+        right = folded[at + 1 : at + 1 + len(after)]
         if before.endswith(left) and after.startswith(right):
             characters += original
             is_optional |= bool(left)
@@ -168,7 +183,10 @@ def _originals() -> Mapping[str, list[tuple[str, str, str]]]:
 
 @lru_cache(maxsize=1024)
 def _any_character(characters: str, in_form: bool) -> str:
-    """Match one of the characters, either itself or as a JSON escape. Nested JSON repeats an escape's backslash."""
+    """Return a regular expression for any one of the characters, either as itself or as a JSON escape.
+
+    An escape may have several backslashes, because JSON within a JSON string doubles them.
+    """
 
     def literal(text: str) -> str:
         return "".join(_byte(byte, in_form=in_form) for byte in text.encode())
@@ -176,16 +194,18 @@ def _any_character(characters: str, in_form: bool) -> str:
     backslashes = "(?:" + literal("\\") + ")+"
     escapes = []
     for character in characters:
+        # Each escape is built without its leading backslash, which the last line adds.
         units = character.encode("utf-16-be").hex(" ", 2).split()
         escapes.append(backslashes.join(literal(f"u{unit}") for unit in units))
         if character in _SHORT_ESCAPES:
-            escapes.append(literal(json.dumps(character)[-2]))
+            escapes.append(literal(json.dumps(character)[-2]))  # For example, the `n` of `"\n"`.
     return _either([*map(literal, characters), backslashes + _either(escapes)])
 
 
 def _byte(value: int, *, in_form: bool) -> str:
-    """Match a byte in either ASCII case, and in a form also percent-encoded."""
+    """Return a regular expression for a byte in either ASCII case. In a form, it may also be percent-encoded."""
     byte = bytes([value])
+    # Write the byte as `lower(encode(byte, 'escape'))` does.
     encoded = byte.lower().decode().replace("\\", "\\\\") if 0 < value < 128 else f"\\{value:03o}"
     options = [re.escape(encoded)]
     if in_form:

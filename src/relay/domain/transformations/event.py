@@ -10,13 +10,13 @@ from relay.domain.transformations.script import ScriptInput
 
 
 def describe_event(given: ScriptInput) -> dict[str, object]:
-    """Return the event's ID and time, and the vendor or CloudEvents headers and the query that Relay forwards."""
+    """Return the event's ID, its arrival time, its forwarded vendor or CloudEvents headers, and its query."""
     headers = {}
     for name, value in given.forwarded:
         is_cloudevents_header = name.startswith("ce-")
         if is_cloudevents_header or not is_reserved(name):
             headers[name] = value
-    query = dict(given.forwarded).get(QUERY_HEADER)
+    query = dict(given.forwarded).get(QUERY_HEADER)  # The request's query is stored among the headers.
     parameters = parse_qs(query, keep_blank_values=True) if query else {}
     return {
         "id": given.event_id,

@@ -64,11 +64,11 @@ class _ProgressReporter:
     def __init__(self, name: str, report: Callable[[str], None]) -> None:
         self._name = name
         self._report = report
-        self._next = time.monotonic() + REPORT_INTERVAL_SECONDS
+        self._next_report_at = time.monotonic() + REPORT_INTERVAL_SECONDS
 
     def __call__(self, output: bytes) -> None:
         # A progress line looks like `1024/4096 kB (25%), 0/1 tablespace`.
         percentages = re.findall(rb"\((\d+)%\)", output)
-        if percentages and time.monotonic() >= self._next:
-            self._next = time.monotonic() + REPORT_INTERVAL_SECONDS
+        if percentages and time.monotonic() >= self._next_report_at:
+            self._next_report_at = time.monotonic() + REPORT_INTERVAL_SECONDS
             self._report(f"Copying to {self._name}: {int(percentages[-1])}%")

@@ -26,7 +26,7 @@ def query_names(handler: Callable[..., object]) -> list[str]:
     for name, hint in get_type_hints(handler, include_extras=True).items():
         for marker in get_args(hint):
             if isinstance(marker, _QUERY):
-                kind = get_args(hint)[0]
+                kind = get_args(hint)[0]  # The `T` of `Annotated[T, Query()]`.
                 is_model = isinstance(kind, type) and issubclass(kind, BaseModel)
                 fields |= kind.model_fields if is_model else {name: marker}
     return [field.alias or name for name, field in fields.items()]

@@ -51,7 +51,7 @@ class Revalidator:
         return [submission for request in self._tasks.values() for submission in request]
 
     def submit(self, outdated: Sequence[Submission]) -> None:
-        """Start one revalidation task per request."""
+        """Start one revalidation task per HTTP request, which holds a batch or a single event."""
         for _, request in groupby(outdated, key=lambda submission: submission.batch or submission):
             submissions = list(request)
             task = asyncio.create_task(self._check(submissions), name="revalidate")

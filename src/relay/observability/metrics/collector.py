@@ -1,8 +1,8 @@
 """Update metrics from telemetry events.
 
 This code runs on the hot path, so it writes directly to the array of metric values and never blocks or raises. A metric
-with a `Trigger`, which names the event that updates it, needs no code here. Events are ignored if their metrics belong
-to another process role.
+needs no code here if it has a `Trigger`, which names the event that updates it. Events are ignored if their metrics
+belong to another process role.
 
 A "cell" is one element of the array, and `CellLayout` gives each series' position. Each endpoint ("consumer") has a
 "row" of cells for its own series.
@@ -16,8 +16,7 @@ from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.telemetry import events as t
-from relay.domain.telemetry import maintenance as h
+from relay.domain.telemetry import events, maintenance
 from relay.observability.metrics import definitions
 from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.layout import CellLayout, Labels
@@ -36,17 +35,17 @@ class MetricsListener:
         self._values = values
         self._consumer_labels = labels_index
         self._clock = clock
-        self._handlers: dict[type[t.TelemetryEvent], list[_Handler]] = {}
+        self._handlers: dict[type[events.TelemetryEvent], list[_Handler]] = {}
         for kind, metric, handler in self._all_handlers():
             if layout.process in metric.processes:
                 self._handlers.setdefault(kind, []).append(handler)
         reset_live_gauges(layout, values)
 
-    def __call__(self, event: t.TelemetryEvent) -> None:
+    def __call__(self, event: events.TelemetryEvent) -> None:
         for handler in self._handlers.get(type(event), ()):
             handler(event)
 
-    def handles(self, kind: type[t.TelemetryEvent]) -> bool:
+    def handles(self, kind: type[events.TelemetryEvent]) -> bool:
         return kind in self._handlers
 
     def stop(self) -> None:
@@ -60,30 +59,31 @@ class MetricsListener:
                 break
             self._consumer_labels.index(consumer)
 
-    def _all_handlers(self) -> Iterator[tuple[type[t.TelemetryEvent], Metric, _Handler]]:
-        """Yield each handler with its event, and a metric that it updates, which decides where it runs."""
+    def _all_handlers(self) -> Iterator[tuple[type[events.TelemetryEvent], Metric, _Handler]]:
+        """Yield (event type, metric, handler). The handler runs only in the processes that export that metric."""
         for metric in definitions.ALL_METRICS:
             if metric.trigger is not None:
                 yield metric.trigger.event, metric, self._trigger_handler(metric, metric.trigger.field)
-        yield t.AppendCommitted, definitions.JOURNAL_COMMIT, self._on_commit
-        yield t.DurabilityKnown, definitions.JOURNAL_DURABILITY, self._on_durability
-        yield t.AttemptsRecorded, definitions.ATTEMPTS, self._on_attempts
-        yield t.DeferralsRecorded, definitions.ATTEMPTS, self._on_deferrals
-        yield t.DeadLettered, definitions.DLQ_INFLOW, self._on_dead_letter
-        yield t.DeliveriesAcked, definitions.DELIVERY, self._on_acks
-        yield h.QueueMeasured, definitions.QUEUE_DEPTH, self._on_queue_measured
-        yield h.ReportingEnded, definitions.QUEUE_DEPTH, self._on_reporting_ended
-        yield h.RetentionMeasured, definitions.RETENTION_OVERDUE, self._on_retention_measured
-        yield t.LoopStarted, definitions.LOOP_SUCCESS, self._on_loop_started
-        yield t.LoopSucceeded, definitions.LOOP_SUCCESS, self._on_loop_succeeded
+        yield events.AppendCommitted, definitions.JOURNAL_COMMIT, self._on_commit
+        yield events.DurabilityKnown, definitions.JOURNAL_DURABILITY, self._on_durability
+        yield events.AttemptsRecorded, definitions.ATTEMPTS, self._on_attempts
+        yield events.DeferralsRecorded, definitions.ATTEMPTS, self._on_deferrals
+        yield events.DeadLettered, definitions.DLQ_INFLOW, self._on_dead_letter
+        yield events.DeliveriesAcked, definitions.DELIVERY, self._on_acks
+        yield maintenance.QueueMeasured, definitions.QUEUE_DEPTH, self._on_queue_measured
+        yield maintenance.ReportingEnded, definitions.QUEUE_DEPTH, self._on_reporting_ended
+        yield maintenance.RetentionMeasured, definitions.RETENTION_OVERDUE, self._on_retention_measured
+        yield events.LoopStarted, definitions.LOOP_SUCCESS, self._on_loop_started
+        yield events.LoopSucceeded, definitions.LOOP_SUCCESS, self._on_loop_succeeded
 
     def _trigger_handler(self, metric: Metric, field: str) -> _Handler:
+        """Return a handler that updates the metric from the event's `field`. A counter without a field adds 1."""
         if metric.kind is MetricType.GAUGE:
             return lambda event: self._set(metric, getattr(event, field))
         if metric.kind is MetricType.HISTOGRAM:
             return lambda event: self._observe(metric, (getattr(event, field),))
 
-        def count(event: t.TelemetryEvent) -> None:
+        def count(event: events.TelemetryEvent) -> None:
             labels = [definitions.label_value(getattr(event, label.name)) for label in metric.labels]
             self._values[self._layout.cell(metric, tuple(labels))] += getattr(event, field) if field else 1
 
@@ -115,15 +115,15 @@ class MetricsListener:
                 values[first] += 1
         values[first + len(bounds) + 1] += total
 
-    def _on_commit(self, event: t.AppendCommitted) -> None:
+    def _on_commit(self, event: events.AppendCommitted) -> None:
         self._observe(definitions.JOURNAL_COMMIT, event.seconds)
         self._set(definitions.JOURNAL_BATCH, event.events)
 
-    def _on_durability(self, event: t.DurabilityKnown) -> None:
+    def _on_durability(self, event: events.DurabilityKnown) -> None:
         self._set(definitions.JOURNAL_DURABILITY, event.confirmed, ("confirmed",))
         self._set(definitions.JOURNAL_DURABILITY, event.of, ("of",))
 
-    def _on_attempts(self, event: t.AttemptsRecorded) -> None:
+    def _on_attempts(self, event: events.AttemptsRecorded) -> None:
         sends, acks = [], []
         for attempt in event.attempts:
             if attempt.is_canceled:
@@ -133,14 +133,14 @@ class MetricsListener:
             if attempt.delivery_seconds is not None:
                 acks.append(attempt.delivery_seconds)
             if attempt.consumer not in self._consumer_labels.indexes:
-                self._consumer_labels.index(attempt.consumer)
+                self._consumer_labels.index(attempt.consumer)  # This registers the endpoint's series.
         self._observe(definitions.SEND, sends)
         self._observe(definitions.DELIVERY, acks)
 
-    def _on_deferrals(self, event: t.DeferralsRecorded) -> None:
+    def _on_deferrals(self, event: events.DeferralsRecorded) -> None:
         self._add(definitions.ATTEMPTS, event.count, (OutcomeClass.DEFERRED,))
 
-    def _on_dead_letter(self, event: t.DeadLettered) -> None:
+    def _on_dead_letter(self, event: events.DeadLettered) -> None:
         if event.reason is DeadReason.NO_ROUTE:
             self._add(definitions.DLQ_INFLOW, event.count, ("", event.reason))
             return
@@ -151,10 +151,10 @@ class MetricsListener:
         reason = definitions.label_value(event.reason)
         self._values[row + self._layout.row_offset(definitions.DLQ_INFLOW, (reason,))] += event.count
 
-    def _on_acks(self, event: t.DeliveriesAcked) -> None:
+    def _on_acks(self, event: events.DeliveriesAcked) -> None:
         self._observe(definitions.DELIVERY, [ack.seconds for ack in event.acks])
 
-    def _on_queue_measured(self, event: h.QueueMeasured) -> None:
+    def _on_queue_measured(self, event: maintenance.QueueMeasured) -> None:
         self._set(definitions.QUEUE_DEPTH, event.pending, ("pending",))
         self._set(definitions.QUEUE_DEPTH, event.in_flight, ("in_flight",))
         self._set(definitions.QUEUE_DEPTH, event.dead, ("dead",))
@@ -181,27 +181,29 @@ class MetricsListener:
             number = self._consumer_labels.index(consumer)
             totals[number] = totals.get(number, 0) + count
         offset = self._layout.row_offset(metric)
-        # Write each value only once, so that a concurrent scrape never sees a partial total.
+        # Endpoints without a row of their own share the row `other`. Write each value only once, so that a concurrent
+        # scrape never sees a partial total.
         for number in (*self._consumer_labels.indexes.values(), self._layout.other):
             self._values[self._layout.row(number) + offset] = totals.get(number, 0)
 
-    def _on_reporting_ended(self, _: h.ReportingEnded) -> None:
+    def _on_reporting_ended(self, _: maintenance.ReportingEnded) -> None:
+        """Record that this worker no longer reports the queue metrics."""
         self._values[self._layout.reported_at] = 0.0
 
-    def _on_retention_measured(self, event: h.RetentionMeasured) -> None:
+    def _on_retention_measured(self, event: maintenance.RetentionMeasured) -> None:
         for table, days in (
-            (h.DayTable.JOURNAL, event.event_days),
-            (h.DayTable.ATTEMPTS, event.attempt_days),
+            (maintenance.DayTable.JOURNAL, event.event_days),
+            (maintenance.DayTable.ATTEMPTS, event.attempt_days),
             ("payloads", event.payload_days),
         ):
             self._set(definitions.RETENTION_OVERDUE, days * 86_400, (table,))
 
-    def _on_loop_started(self, event: t.LoopStarted) -> None:
+    def _on_loop_started(self, event: events.LoopStarted) -> None:
         """Set the loop's last-success timestamp when it starts. A timestamp of 0 would make the loop look stalled."""
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
             self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
-    def _on_loop_succeeded(self, event: t.LoopSucceeded) -> None:
+    def _on_loop_succeeded(self, event: events.LoopSucceeded) -> None:
         self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
 

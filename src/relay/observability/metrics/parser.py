@@ -66,12 +66,14 @@ def quantile(fraction: float, counts: Sequence[tuple[float, float]]) -> float | 
     if not total or isnan(total):
         return None
     rank = fraction * total
-    # The previous bucket's bound and cumulative count. The result is interpolated between that bucket and the next.
-    low, below = 0.0, 0.0
+    # Find the bucket that holds the rank, and interpolate between the previous bucket's bound and its own.
+    previous_bound, previous_count = 0.0, 0.0
     for bound, count in counts:
         if count >= rank:
             if bound == inf:
                 return inf
-            return low + (bound - low) * (rank - below) / (count - below) if count > below else bound
-        low, below = bound, count
+            if count > previous_count:
+                return previous_bound + (bound - previous_bound) * (rank - previous_count) / (count - previous_count)
+            return bound
+        previous_bound, previous_count = bound, count
     return inf

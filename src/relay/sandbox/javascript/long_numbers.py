@@ -20,19 +20,21 @@ import _quickjs
 from relay.domain.transformations.script import MAX_MEMORY_BYTES
 
 _MAX_SAFE_INTEGER = 2**53 - 1
+# Turns a text into its shape: `12.5E+300` becomes `0000e-000`. The next three patterns apply to shapes.
 _NUMBER_SHAPE = bytes.maketrans(b"123456789.E+", b"0000000000e-")
 _LONG_NUMBER = b"0" * len(str(_MAX_SAFE_INTEGER))
 _LONG_EXPONENT = re.compile(rb"0e-?000+(?:[\s,\]}]|$)")
+# A run of 16 or more digits and periods, with its exponent if it has one.
 _LONG_RUN = re.compile(_LONG_NUMBER + rb"0*+(?:e-?0++)?")
 
 # A long integer in JSON text.
-_DIGITS = re.compile(rb"(?<![\d.])[1-9]\d{15,307}+(?!\d)")
+_JSON_INTEGER = re.compile(rb"(?<![\d.])[1-9]\d{15,307}+(?!\d)")
 # A large double as JavaScript prints it: up to 21 digits, or with an exponent, as in 1.234567890123456e+21.
 _PRINTED_DOUBLE = re.compile(rb"(?<![\d.])(?:[1-9]\d{15,20}(?!\d)|[1-9]\.\d{14,16}e\+\d{2,3})")
 # A long integer in code, such as 1234567890123456789 or 1_234_567_890_123_456.
-_LITERAL = re.compile(rb"""(?<![\w$.'"`])(?<!\d[eE][+-])[1-9](?:_?\d){15,}+(?![\w$.])""")
+_CODE_INTEGER = re.compile(rb"""(?<![\w$.'"`])(?<!\d[eE][+-])[1-9](?:_?\d){15,}+(?![\w$.])""")
 _INTEGER_LIMITS = (2**53, 2**63 - 1, 2**63, 2**64 - 1, 2**64)
-_SCALING = (b"*", b"/", b"%", b"*=", b"/=", b"%=")
+_SCALING_OPERATORS = (b"*", b"/", b"%", b"*=", b"/=", b"%=")
 # Text in parentheses or brackets, with one level of nesting.
 _GROUP = rb"\((?:[^()]|\([^()]*+\))*+\)|\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]"
 # `typeof` and its operand, as in `typeof event.items[0]?.id`.
@@ -45,6 +47,7 @@ _NEEDS_LAST_DIGITS = re.compile(rb"[%^~]|<<|>>|(?<!&)&(?!&)|(?<!\|)\|(?!\|)")
 _ROUNDABLE = re.compile(rb"\d[\d.]{15,}+(?:e\+?\d++)?")
 # The word BigInt, or a literal such as 10n.
 _KNOWS_BIGINTS = re.compile(rb"(?i:bigint)|\b(\d[\d_]*|0[xXoObB][\da-fA-F_]+)n\b")
+# The budget for checking matches. Each match costs the size of the script.
 _MAX_COMPILED_BYTES = 200_000
 # A function that checks syntax. Valid code throws 0 before any of it runs.
 _COMPILES = "((run) => (code) => { try { run('throw 0;' + code); } catch (error) { return error === 0; } })(eval)"
@@ -75,12 +78,16 @@ def may_round_decimal(text: bytes) -> bool:
 
 @lru_cache(maxsize=64)
 def knows_bigints(code: bytes) -> bool:
-    """Return whether the author of `code` has provided for BigInts."""
+    """Return whether `code` mentions BigInt or has a BigInt literal, which shows that its author expects them."""
     return _KNOWS_BIGINTS.search(code) is not None
 
 
 def with_exact_literals(code: bytes, data: bytes, integers: Integers) -> tuple[bytes, tuple[str, ...]]:
-    """Make BigInts of the long IDs in `code`, so that they equal those in `data`. Return the code and the IDs."""
+    """Turn the long IDs in `code` into BigInt literals, so that they compare equal to the BigInts of the input `data`.
+
+    A literal counts as an ID if `data` has the same integer. In the `EXACT` mode, so does any that is not a limit or a
+    round number. Return the new code and the IDs.
+    """
     literals = _long_literals(code)
     if not literals or integers is Integers.BOXED:
         return code, ()
@@ -138,18 +145,23 @@ def _rewrite(code: bytes, pattern: re.Pattern[bytes], template: bytes) -> bytes:
 
 @lru_cache(maxsize=64)
 def _long_literals(code: bytes) -> list[re.Match[bytes]]:
-    return _in_code(code, [match for match in _LITERAL.finditer(code) if _may_be_identifier(match)])
+    return _in_code(code, [match for match in _CODE_INTEGER.finditer(code) if _may_be_identifier(match)])
 
 
 def _first_matches(pattern: re.Pattern[bytes], code: bytes) -> list[re.Match[bytes]]:
-    """Return as many matches as `_in_code` can check in a small part of the time limit. Each may compile the code."""
-    # A match that a slash follows directly is usually part of a URL, so it comes last.
+    """Return as many matches as `_in_code` can check in a small part of the script's time limit.
+
+    Checking one match may take a compilation of the whole script, so a longer script gets fewer matches.
+    """
+    # A match directly before a slash is usually part of a URL, so such matches are the first to be left out.
     matches = sorted(pattern.finditer(code), key=lambda match: code.startswith(b"/", match.end()))
-    return sorted(matches[: _MAX_COMPILED_BYTES // max(len(code), 1)], key=re.Match.start)
+    max_matches = _MAX_COMPILED_BYTES // max(len(code), 1)
+    return sorted(matches[:max_matches], key=re.Match.start)
 
 
 def _unquoted_integers(data: bytes) -> set[int]:
-    matches = _DIGITS.finditer(data)
+    """Return the long integers in JSON text, except those that a quote, a backslash or a period follows."""
+    matches = _JSON_INTEGER.finditer(data)
     return {int(match[0]) for match in matches if data[match.end() : match.end() + 1] not in (b'"', b"\\", b".")}
 
 
@@ -162,16 +174,20 @@ def _compiler() -> _quickjs.Object:
 
 
 def _in_code(code: bytes, candidates: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
-    """Return the candidates that are not in a string, a template or a regular expression."""
+    """Return the candidates that are not in a string, a template or a regular expression.
+
+    The candidates are tested as a group. A group with mixed results is halved, and each half is tested again.
+    """
     if not candidates:
         return []
     compiles = _compiler()
 
     def find(matches: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
-        # An `@` is a syntax error, except in a string, a comment or a regular expression.
+        # An `@` is a syntax error in code. If the script compiles with one after each match, no match is in code.
         if compiles(_append(code, matches, b"@").decode()):
             return []
-        # This is a comment in code, and a syntax error in a string, a template or a regular expression.
+        # The next suffix is a comment in code, but a syntax error in a string, a template or a regular expression.
+        # If the script compiles with it, every match is in code.
         if len(matches) == 1 or compiles(_append(code, matches, b"/*${*/\n").decode()):
             return matches
         half = len(matches) // 2
@@ -184,10 +200,11 @@ def _may_be_identifier(match: re.Match[bytes]) -> bool:
     """Return whether a long integer may be an ID: it is unsafe, and is not next to `*`, `/` or `%`."""
     before = match.string[max(0, match.start() - 20) : match.start()].rstrip()
     after = match.string[match.end() : match.end() + 20].lstrip()
-    is_comment = before.endswith(b"*/") or after.startswith((b"//", b"/*"))
+    # The `/` or `*` of a neighboring comment is not an operator.
+    is_beside_comment = before.endswith(b"*/") or after.startswith((b"//", b"/*"))
     if not _MAX_SAFE_INTEGER < float(match[0]) < float("inf"):
         return False
-    return is_comment or not (before.endswith(_SCALING) or after.startswith(_SCALING))
+    return is_beside_comment or not (before.endswith(_SCALING_OPERATORS) or after.startswith(_SCALING_OPERATORS))
 
 
 def _is_constant(match: re.Match[bytes]) -> bool:
@@ -221,19 +238,21 @@ def differ_only_by_rounding(first: bytes, second: bytes) -> bool:
 
 
 def has_rounded_integer(given: bytes, output: bytes) -> bool:
-    """Return whether `output` has the double nearest to an integer in `given`, printed with other digits."""
-    # Find the large doubles that only the output has. One is a rounded input if it is the same double as an integer in
-    # the input, but has other digits.
-    written = _long_runs(output)
-    read = _long_runs(given) if written else set()
-    new = set(_PRINTED_DOUBLE.findall(b" ".join(written - read)))
-    if not new:
+    """Return whether `output` has a rounded copy of an integer in the input `given`.
+
+    A rounded copy is a number that only the output has. It is the same double as the integer, but has other digits.
+    """
+    output_runs = _long_runs(output)
+    input_runs = _long_runs(given) if output_runs else set()
+    new_doubles = set(_PRINTED_DOUBLE.findall(b" ".join(output_runs - input_runs)))
+    if not new_doubles:
         return False
-    inputs = b" ".join(read)
-    numbers = (Decimal(text.decode()) for text in new.difference(_PRINTED_DOUBLE.findall(inputs)))
-    printed = {float(number): number for number in numbers if _is_double(number)}
-    integers = map(int, _DIGITS.findall(inputs))
-    return any(printed.get(float(integer), integer) != integer for integer in integers)
+    input_text = b" ".join(input_runs)
+    only_in_output = new_doubles.difference(_PRINTED_DOUBLE.findall(input_text))
+    numbers = (Decimal(text.decode()) for text in only_in_output)
+    printed_by_double = {float(number): number for number in numbers if _is_double(number)}
+    input_integers = map(int, _JSON_INTEGER.findall(input_text))
+    return any(printed_by_double.get(float(integer), integer) != integer for integer in input_integers)
 
 
 def has_new_long_integer(given: bytes, output: bytes) -> bool:

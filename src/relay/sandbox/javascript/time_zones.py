@@ -39,7 +39,8 @@ _FILES = dict(_read_directory(str(Path(tzdata.__file__).with_name("zoneinfo")), 
 
 def utc_offset(name: str, epoch_milliseconds: float) -> int | None:
     """Return a zone's offset in milliseconds, or None if it is unknown."""
-    zone, seconds = _zone(name.lower()), min(max(epoch_milliseconds, _YEAR_2), _YEAR_9999) // 1000
+    zone = _zone(name.lower())
+    seconds = min(max(epoch_milliseconds, _YEAR_2), _YEAR_9999) // 1000
     offset = datetime.fromtimestamp(seconds, zone).utcoffset() if zone else None
     return None if offset is None else int(offset.total_seconds()) * 1000
 

@@ -1,4 +1,4 @@
-"""Warn if a request makes retries end sooner than before, or sooner than a limit that it sets.
+"""Warn if an API request makes retries end sooner than before, or sooner than a limit in the request suggests.
 
 The request can create an endpoint, change one, or change an organization's defaults. `FIELDS` are the options that
 decide when retries end. `relay.domain.endpoints.retry_changes` has the rule.
@@ -24,21 +24,23 @@ from relay.wording.retries import describe_retries
 def with_default_retries(
     ctx: Context, inherited: Mapping[str, Any], config: EndpointConfig, given: Collection[str], *, is_vendors: bool
 ) -> EndpointConfig:
-    """Return a new endpoint as it would be with the default retries.
+    """Return a new endpoint's `config` as it would be if the request had set no retry options.
 
     `inherited` has the tenant's defaults, and `given` names the fields that the request set. `is_vendors` says whether
     the endpoint can get a vendor's events.
     """
     driver = DRIVERS[config.transport]
+    # An organization's own endpoint skips some of the defaults if it gets only Relay's notices.
     usable = for_own_endpoint(inherited, config.event_types) if ctx.is_organization else inherited
     defaults = {**usable, **driver.defaults_for(config.url)}
-    if is_vendors and config.source and driver.is_webhook:
+    if is_vendors and config.source and driver.is_webhook:  # The endpoint is a handler.
         defaults["retry"] = handler_defaults(ctx, inherited).rules["retry"]
-    omitted: dict[str, Any] = {name: defaults.get(name) for name in FIELDS if name in given}
-    return replace(config, **omitted)
+    reset_to_default: dict[str, Any] = {name: defaults.get(name) for name in FIELDS if name in given}
+    return replace(config, **reset_to_default)
 
 
 async def warn_of_creation(ctx: Context, created: Endpoint, given: Collection[str]) -> list[str]:
+    """Compare a new endpoint's retries with the default ones. `given` names the fields that the request set."""
     if not any(name in given for name in FIELDS):
         return []
     inherited, is_vendors = await inherited_defaults(ctx), created.has_vendor_source
@@ -60,7 +62,7 @@ def warn_of_defaults(ctx: Context, before: TenantConfig | None, after: TenantCon
     if before is not None and before.kind is TenantKind.ORGANIZATION:
         previous = before.endpoint_defaults
     else:
-        previous = changed_defaults(ctx.deps, None, None)
+        previous = changed_defaults(ctx.deps, current=None, change=None)
     warning = check_retries(ctx.deps.limits.retry, _inheriting(previous), _inheriting(after.endpoint_defaults))
     return [f"endpoint_defaults: {text}" for text in describe_retries(warning)]
 

@@ -1,6 +1,7 @@
-"""One preview's budget of time and payload bytes, and the reading of its events within that budget.
+"""Read a preview's events within its budget of time and payload bytes.
 
-A preview has one part for each endpoint or event type that it tries. The parts run in turn and share the budget.
+A preview tries a configuration change on a sample of stored events. It has one "part" for each endpoint or event type
+that it tries. The parts run in turn and share the budget.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ _FULL_PARTS = 10
 """Up to this many parts each get a full sample. More parts divide the same total of events among them."""
 
 _BATCH_BYTES = 1024 * 1024
-_YIELD_SECONDS = 0.001
+_MAX_BUSY_SECONDS = 0.001
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,16 +60,16 @@ class Trial:
         self._bytes_reserved = 0  # For the parts after the current one.
 
     def start_part(self, number: int, total: int) -> bool:
-        """Set the budget of a part, counted from 0, and return whether it can start.
+        """Set the budget for part `number` (counted from 0) of `total`, and return whether the part can start.
 
-        The part must leave half of the remaining budget to any later parts. Each of them keeps at least half of an
-        equal share.
+        Unless the part is the last, some of the budget is reserved for the later parts. The reserve is half of the
+        remaining budget, or half of their equal shares of the whole budget if that is more.
         """
         now, total = self._clock(), min(total, self.limits.parts)
         later_share = (total - number - 1) / total
 
-        def reserved(left: float, budget: float) -> float:
-            return max(left, later_share * budget) / 2 if later_share else 0
+        def reserved(remaining: float, whole: float) -> float:
+            return max(remaining, later_share * whole) / 2 if later_share else 0
 
         self._part_deadline = self._deadline - reserved(self._deadline - now, self.limits.seconds)
         self._bytes_reserved = int(reserved(self._bytes_left, self.limits.payload_bytes))
@@ -82,13 +83,15 @@ class Trial:
     async def read(
         self, events: Sequence[SampledEvent], *, with_payloads: bool
     ) -> AsyncIterator[tuple[SampledEvent, FilterInput | None]]:
-        """Yield the first events with their content until the budget ends. An erased or large event has no content.
+        """Yield up to `max_events` events with their content. Those beyond the budget are counted as skipped.
 
-        Reading a large payload would take the memory that ingest waits for.
+        The content is None without `with_payloads`, and for an erased or large event. Reading a large payload would
+        take memory that ingest needs.
         """
         if len(events) > self.max_events and len({(event.tenant, event.type) for event in events}) > 1:
             self.tally.assumptions.append("The sample favors rare types and quiet customers over busy ones.")
-        events, yielded_at = events[: self.max_events], self._clock()
+        events = events[: self.max_events]
+        paused_at = self._clock()
         contents: dict[UUID, FilterInput | None] = {}
         for number, event in enumerate(events):
             must_read = with_payloads and _is_readable(event) and event.receipt not in contents
@@ -98,25 +101,25 @@ class Trial:
             if must_read:
                 contents = await self._read_batch(events[number:])
             yield event, contents.pop(event.receipt, None)
-            if self._clock() - yielded_at > _YIELD_SECONDS:
-                await self.ctx.deps.runtime.sleep(0)
-                yielded_at = self._clock()
+            if self._clock() - paused_at > _MAX_BUSY_SECONDS:
+                await self.ctx.deps.runtime.sleep(0)  # Let other tasks run.
+                paused_at = self._clock()
 
     async def _read_batch(self, events: Sequence[SampledEvent]) -> dict[UUID, FilterInput | None]:
         """Read the first events' payloads, up to about `_BATCH_BYTES`. An event that is gone maps to None."""
         by_tenant: dict[str, list[UUID]] = {}
-        floor = max(self._bytes_left - _BATCH_BYTES, self._bytes_reserved)
+        stop_at_bytes_left = max(self._bytes_left - _BATCH_BYTES, self._bytes_reserved)
         for event in filter(_is_readable, events):
             by_tenant.setdefault(event.tenant, []).append(event.receipt)
             self._bytes_left -= event.size
-            if self._bytes_left <= floor:
+            if self._bytes_left <= stop_at_bytes_left:
                 break
         contents: dict[UUID, FilterInput | None] = {}
         unread: Sequence[UUID]
         for tenant, receipts in by_tenant.items():
             contents |= dict.fromkeys(receipts)
             unread = receipts
-            while unread:
+            while unread:  # One call may read only some of them.
                 found, unread = await self.ctx.deps.store(StoredEvents).read(tenant, unread)
                 contents |= found
         return contents

@@ -15,6 +15,7 @@ _SCHEME = re.compile(r"postgres(?:ql)?(?:\+\w+)?", re.IGNORECASE)
 _PAIR = re.compile(r"\s*(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(?!['\s])((?:[^\s\\]|\\.)*))\s*", re.DOTALL | re.ASCII)
 # `db.example.com` or `[::1]`, with an optional `:5432`.
 _HOST = re.compile(r"(?:\[(?P<ipv6>[^\]]+)\]|(?P<name>[A-Za-z0-9_.-]*))(?::(?P<port>[^:]*))?")
+# The path of PostgreSQL's Unix socket, such as `/run/postgresql/.s.PGSQL.5432`.
 _SOCKET_FILE = re.compile(r"(?P<directory>/.*)/\.s\.PGSQL\.(?P<port>[0-9]+)")
 # Surrogates stand for bytes of the environment that are not UTF-8.
 _NOT_TEXT = re.compile(r"[\x00\ud800-\udfff]")
@@ -51,15 +52,20 @@ def split(text: str) -> dict[str, str]:
         raise InvalidConninfo(MALFORMED) from None  # The original error can quote the password.
     if any(_NOT_TEXT.search(name + value) for name, value in parameters.items()):
         raise InvalidConninfo(MALFORMED)
+    _translate_ssl_switches(parameters)
+    return parameters
+
+
+def _translate_ssl_switches(parameters: dict[str, str]) -> None:
+    """Replace the parameters `ssl` and `requiressl` with `sslmode`, in place. Raise `InvalidConninfo`."""
     for switch in ("ssl", "requiressl"):
         if switch in parameters:
             value = parameters.pop(switch).lower()
             modes = [_SSL_SWITCH.get(value, value), parameters.get("sslmode", "disable")]
             if not set(modes).issubset(SSL_MODES):
                 raise InvalidConninfo(f"has an invalid {switch} or sslmode: use sslmode={'|'.join(SSL_MODES)}")
-            if (switch, value) != ("requiressl", "0"):  # This value means the default.
+            if (switch, value) != ("requiressl", "0"):  # `requiressl=0` leaves `sslmode` as it is.
                 parameters["sslmode"] = max(modes, key=SSL_MODES.index)  # The stronger mode wins.
-    return parameters
 
 
 def join(parameters: Mapping[str, str]) -> str:
@@ -82,14 +88,14 @@ def _url_pairs(text: str, url: UrlAuthority) -> list[tuple[str, str]]:
     user, _, password = credential.partition(":")
     raw = {"user": user, "password": password, "host": url.hosts, "dbname": path[1:]}
     parts = {name: unquote(value, errors="strict") for name, value in raw.items()}
-    _move_ports(parts)  # The query can replace the hosts and the ports separately.
+    _move_ports(parts)  # Do this first, so that the query can override the hosts and the ports separately.
     return [*parts.items(), *parse_qsl(query, strict_parsing=bool(query), errors="strict")]
 
 
 def _keyword_pairs(text: str) -> list[tuple[str, str]]:
     pairs: list[tuple[str, str]] = []
     at = 0
-    while at < len(text) or not pairs:
+    while at < len(text) or not pairs:  # An empty text must fail to match too.
         pair = _PAIR.match(text, at)
         if pair is None:
             raise ValueError

@@ -1,4 +1,4 @@
-"""Find handlers, and complete those that an earlier release wrote.
+"""Recognize vendor sources, and fill in the rules of handlers that an earlier release stored.
 
 A handler's rules are its stored options `retry`, `retry_on`, `breaker_holds` and `timeout_seconds`. A handler from an
 earlier release may lack them. `relay.domain.endpoints.handlers` chooses their values.
@@ -25,10 +25,12 @@ class HandlerStore:
         return bool(await self._database.fetch_value("is_vendor_source", tenant, name))
 
     async def upgrade(self, installation: HandlerDefaults, only: UUID | None = None) -> bool:
-        """Store the rules of every handler that lacks them. A migration cannot, because it does not know the settings.
+        """Store the rules of every handler that lacks them, and return whether there was any.
 
-        `only` limits this to one endpoint. Return whether any handler lacked its rules.
+        `installation` has the defaults that Relay's settings give. A migration cannot do this work, because it does not
+        know those settings. `only` limits the work to one endpoint.
         """
+        # The range of endpoint IDs to search.
         first = only or UUID(int=0)
         last = only or UUID(int=2**128 - 1)
         found = False
@@ -37,9 +39,8 @@ class HandlerStore:
             for row in rows:
                 defaults = replace(installation, inherited=json.loads(row["inherited"] or "{}"))
                 current = {name: row[name] for name in FIELDS} | {"retry": json.loads(row["retry"] or "null")}
-                changes.append(
-                    {"id": str(row["id"]), "revision": row["revision"], **defaults.from_older_release(current)}
-                )
+                rules = defaults.from_older_release(current)
+                changes.append({"id": str(row["id"]), "revision": row["revision"], **rules})
             await self._database.execute("store_handler_rules", json.dumps(changes))
             first = UUID(int=rows[-1]["id"].int + 1)  # Continue after this page.
             found = True

@@ -17,7 +17,7 @@ from relay.store.history.signals import delete_tenant_signals
 from relay.store.stats.attempts import compact_attempt_stats
 
 INTERVAL = timedelta(minutes=5)
-"""A day has one p99 commit latency for each interval of this length."""
+"""The p99 commit latency is computed for each interval of this length. A day's baseline is the range of those."""
 
 
 class SignalRollup:

@@ -1,10 +1,10 @@
 """Recover one endpoint: enable it, list the events that it missed, and queue them in journal order.
 
 Each step commits with the task's position, so a crash neither skips nor repeats an event. A task never waits for the
-receiver. An event skipped the endpoint if it got no delivery because the endpoint was disabled.
+receiver. An event "skipped" the endpoint if it got no delivery because the endpoint was disabled.
 
-The task of an ordered endpoint holds the order: the endpoint sends nothing from the first step to the last, so live
-events cannot overtake older ones.
+The task of an ordered endpoint "holds the order": nothing is sent to the endpoint from the first step to the last, so
+live events cannot overtake older ones.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import LISTED_PAGES, PAGE_SIZE
 
 CLOCK_MARGIN = timedelta(minutes=5)
-"""How far the time in a receipt's ID may be from the database's time at its append."""
+"""How far the time in a receipt's ID may differ from the database's clock when the event is stored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class RecoveryLimits:
     page: int = PAGE_SIZE
     poll_seconds: float = 0.25
     settle_seconds: float = 1.0
-    """The time allowed for the commit that enables an endpoint. Appends that begin later do not skip it."""
+    """The time allowed for the commit that enables an endpoint. An append that begins later sees it as enabled."""
     max_failures: int = 7
     """A task is given up after this many failed steps in a row, which take two minutes."""
 
@@ -59,7 +59,10 @@ class Phase(StrEnum):
 
 
 class TaskStep:
-    """One step of a locked task. `task` is its row from `read_recovery_task`."""
+    """One step of a locked task. `task` is its row from `read_recovery_task`.
+
+    After the step, `closed` has the telemetry for any receipts that it closed.
+    """
 
     def __init__(self, connection: Connection, task: asyncpg.Record, entropy: Entropy, limits: RecoveryLimits) -> None:
         self._connection = connection
@@ -72,7 +75,7 @@ class TaskStep:
         self.closed: tuple[ReceiptsClosed, ...] = ()
 
     async def take(self, failures: int) -> RecoveryCounts:
-        """Take the task's next step, after `failures` failed ones in a row. Return what to add to the counts."""
+        """Take the task's next step and return its counts. `failures` is the number of failed steps just before it."""
         task, phase = self._task, Phase(self._task["phase"])
         # `cause` says why the endpoint is disabled, and `is_named` whether the recovery was started for it alone.
         # A dry run enables nothing, so its endpoint is still disabled in the later phases.
@@ -89,7 +92,8 @@ class TaskStep:
             self._counts.left_alone = 1
             await self._end()
         elif task["is_assigning_series"] and not task["dry_run"]:
-            # Until `latest_only` is applied to the whole backlog, an outdated event could go unnoticed.
+            # The endpoint's backlog is still being converted to `latest_only`.
+            # Wait for that, or an outdated event could go unnoticed.
             await self._continue(phase, self._limits.poll_seconds)
         elif phase is Phase.START:
             await self._start()
@@ -100,10 +104,12 @@ class TaskStep:
         return self._counts
 
     async def _start(self) -> None:
+        """Hold the order if the endpoint is ordered, and enable the endpoint if it is disabled."""
         task = self._task
         if task["is_ordered"] and not task["dry_run"]:
             await self._hold_order()
         if task["is_active"]:
+            # `is_blocked` means that the circuit breaker is not closed. `_send` asks the breaker for a probe.
             self._counts.probed = int(task["is_blocked"])
         else:
             self._counts.enabled = int(task["dry_run"] or await self._enable())
@@ -112,7 +118,8 @@ class TaskStep:
     async def _hold_order(self) -> None:
         """Stop ordered deliveries from becoming due, and make those that are already due wait again."""
         await on(self._connection).execute("hold_order", self._task["id"])
-        await on(self._connection).execute("add_order_change", *self._endpoint, False)
+        keeps_retries = False
+        await on(self._connection).execute("add_order_change", *self._endpoint, keeps_retries)
         await on(self._connection).execute("apply_order_change", self._task["endpoint_id"], PAGE_SIZE)
 
     async def _enable(self) -> bool:
@@ -130,6 +137,7 @@ class TaskStep:
         return True
 
     async def _list(self) -> None:
+        """Add the next candidates to the task's list: dead letters, failed pending deliveries and skipped events."""
         task, limits = self._task, self._limits
         (skipped,) = await on(self._connection).fetch(
             "read_skipped_span", task["endpoint_id"], task["since"], limits.settle_seconds
@@ -137,35 +145,42 @@ class TaskStep:
         if skipped["is_settling"]:  # An append that skips the endpoint may still commit.
             await self._continue(Phase.LIST, limits.poll_seconds)
             return
+        # The span of the periods in which the endpoint was disabled. Both are None if there is none to recover.
         began, ended = skipped["began"], skipped["ended"]
+        skipped_from = ids.first_at(max(task["since"], began - CLOCK_MARGIN)) if began else None
+        skipped_before = ids.first_at(ended + CLOCK_MARGIN) if ended else None
+        # `listed` is the last receipt that was considered. Continue after its highest possible delivery ID.
+        _, last_delivery_id = ids.delivery_range(task["listed"])
         (page,) = await on(self._connection).fetch(
             "list_recovery_events",
             task=task["id"],
             tenant=task["tenant"],
             endpoint=task["endpoint_id"],
             since=task["since"],
-            after=ids.delivery_range(task["listed"])[1],
+            after=last_delivery_id,
             before=ids.first_at(task["started_at"] + CLOCK_MARGIN),
-            skipped_from=began and ids.first_at(max(task["since"], began - CLOCK_MARGIN)),
-            skipped_before=ended and ids.first_at(ended + CLOCK_MARGIN),
+            skipped_from=skipped_from,
+            skipped_before=skipped_before,
             limit=limits.listed,
         )
         self._counts.listed = page["added"]
         await self._continue(Phase.SEND if page["is_last"] else Phase.LIST)
 
     async def _send(self) -> None:
+        """Queue the recoverable events in the next page of the list, and drop the examined events from the list."""
         connection, task, counts = self._connection, self._task, self._counts
         sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
         page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
+        # Find the events that the endpoint subscribed to when they skipped it, and those that it subscribes to now.
+        # Either search may stop early, and returns how many rows of the page it examined.
         skipped, examined = await sender.match_skipped(page, _is_replayable)
         subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
+        existing_deliveries = [row["id"] for row in locked if row["id"]]
+        without_delivery = {row["receipt_id"] for row in locked if not row["id"]}
+        needing_delivery = list(without_delivery.intersection(skipped, subscribed))
         selected = await on(connection).fetch(
-            "select_recoverable",
-            [row["id"] for row in locked if row["id"]],
-            list({row["receipt_id"] for row in locked if not row["id"]}.intersection(skipped, subscribed)),
-            task["since"],
-            task["created_at"],
+            "select_recoverable", existing_deliveries, needing_delivery, task["since"], task["created_at"]
         )
         counts.redriven, counts.replayed, counts.expired = await sender.queue(selected)
         self.closed, counts.maybe_outdated = sender.closed, sender.maybe_outdated
@@ -178,7 +193,7 @@ class TaskStep:
             await self._continue(Phase.SEND)
 
     async def _end(self) -> None:
-        """Let ordered deliveries go, and delete the task as soon as its list is gone."""
+        """Stop holding the order, and delete part of the list. Delete the task too once the list is empty."""
         is_empty = await self._drop_listed(self._limits.listed)
         await on(self._connection).execute("end_order_hold", self._task["id"])
         if is_empty:

@@ -28,7 +28,10 @@ class ResponseStore:
         self._database = database
 
     async def claim(self, lease: KeyLease, seconds: float) -> StoredResponse | None:
-        """Lease the key and return None, or return its response. Raise `RequestInProgress` if it is leased."""
+        """Lease the key for `seconds` and return None, or return the response that is already stored for it.
+
+        Raise `RequestInProgress` if another request holds the lease.
+        """
         async with self._database.connection() as connection:
             if await on(connection).fetch("claim_request_key", lease.tenant, lease.key, lease.token, seconds):
                 return None

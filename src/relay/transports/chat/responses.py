@@ -30,6 +30,7 @@ def with_retry_after(result: SendResult, requested: object) -> SendResult:
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
     seconds = math.ceil(min(requested, MAX_RETRY_AFTER_SECONDS))
+    # Twelve digits already exceed the maximum, and `int` rejects a very long number.
     for name, value in result.headers:
         if name == "retry-after" and value.isascii() and value.isdigit() and int(value[:12]) >= seconds:
             return result

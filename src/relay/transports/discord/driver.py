@@ -19,6 +19,7 @@ from relay.transports.interface import Platforms
 
 _API_VERSION = "v10"
 _MILLISECOND_VERSIONS = ("/v6", "/v7")
+# An API URL that ends in a version, such as https://discord.com/api/v10.
 _VERSIONED = re.compile(r".+://.+/v[0-9]+")
 
 _CLIENT_URL = "https://relay.invalid"
@@ -35,8 +36,8 @@ _FENCE = "```"
 _FENCES = re.compile("`{3,}")
 # An underscore at the edge of a word would start italics or underlining.
 _UNDERSCORE = re.compile(r"(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])")
-# The characters that Markdown would interpret. The colon would start an emoji or continue a URL. The last two cases
-# would start a heading, a quote or a list.
+# The characters that Markdown would interpret. The colon would start an emoji or continue a URL. A leading `#`, `>` or
+# `-`, or the period in `1. `, would start a heading, a quote or a list.
 _MARKUP = re.compile(rf"[\\*~|`<\[]|{_UNDERSCORE.pattern}|:(?=[/a-z])|^[#>-]|(?<=\d)\.(?= )", re.MULTILINE)
 
 _DROPPED_COMPONENTS = (
@@ -45,6 +46,7 @@ _DROPPED_COMPONENTS = (
 )
 
 _BLOCKED_CODE = 40333
+"""Discord's error code for a request from an IP address that it has blocked."""
 _BLOCKED_SECONDS = 600
 """How long to wait after Discord blocks this server's IP address. It equals Discord's window for counting bad requests.
 """
@@ -59,7 +61,7 @@ _GONE = {
 _FORUM = "the webhook's channel is a forum: add ?thread_id= and a post's ID to the endpoint's URL, then resume it"
 _NO_THREAD = "the thread is locked, archived or deleted: reopen it or update the endpoint's URL, then resume it"
 _GONE_BY_CODE = {10003: _NO_THREAD, 50083: _NO_THREAD, 160005: _NO_THREAD, 220001: _FORUM, 220003: _FORUM}
-"""Discord's error codes that affect every message, whatever the HTTP status."""
+"""The advice for each Discord error code that means that every message will fail, whatever the HTTP status."""
 
 
 def _interpret(result: SendResult, base_url: str) -> SendResult:
@@ -92,6 +94,7 @@ def _interpret(result: SendResult, base_url: str) -> SendResult:
 def _with_delay(result: SendResult, retry_after: object, base_url: str) -> SendResult:
     """Apply the body's `retry_after`. Before API version 8, both it and `Retry-After` are in milliseconds."""
     if base_url.endswith(_MILLISECOND_VERSIONS) and isinstance(retry_after, int | float):
+        # Drop the header, which would be read as seconds.
         result = result._replace(
             headers=tuple((name, value) for name, value in result.headers if name != "retry-after")
         )
@@ -213,7 +216,7 @@ def _notice_content(notice: ChatNotice) -> str:
 
 
 def _without_fences(text: str) -> str:
-    """Separate a fence's backticks with zero-width spaces, because it would end the code block."""
+    """Break up each run of three or more backticks with zero-width spaces, so that it cannot end the code block."""
     return _FENCES.sub(lambda match: "\N{ZERO WIDTH SPACE}".join(match[0]), text)
 
 
@@ -221,9 +224,11 @@ def _content(claimed: ClaimedDelivery) -> str:
     """Return the event type, followed by the payload in a code block so that Discord does not format it."""
     payload = render_payload(claimed.payload, claimed.content_type)
     heading = _UNDERSCORE.sub(r"\\_", claimed.type)
-    if payload.is_note:
+    if payload.is_note:  # The text only describes an empty or binary payload.
         return truncate(f"{heading}\n{payload.text}", MAX_CONTENT_LENGTH, LengthUnit.CODE_POINTS)
-    before, after = f"{heading}\n{_FENCE}{'json' if payload.is_json else ''}\n", f"\n{_FENCE}"
+    language = "json" if payload.is_json else ""
+    before = f"{heading}\n{_FENCE}{language}\n"
+    after = f"\n{_FENCE}"
     text = _without_fences(payload.text)
     limit = MAX_CONTENT_LENGTH - len(before) - len(after)
     return before + truncate(text, limit, LengthUnit.CODE_POINTS, is_whole=payload.is_whole) + after

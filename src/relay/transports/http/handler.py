@@ -1,9 +1,10 @@
 """Give the requests of an endpoint with `sign_as_vendor` the vendor's authentication and headers.
 
-Such an endpoint is a "handler". It may also have a signature of its own, whose format is its "profile". If that is the
-vendor's format, the endpoint's secret may be a "copy" of the source's.
+Such an endpoint is a "handler". It may also have a signature of its own, whose format is its "profile". If the profile
+is the vendor's format, the endpoint's secret may be a "copy" of the source's secret. The copy is "orphaned" if its
+source was deleted, and no new source's secret can replace it.
 
-Each header name is sent once. The first of these that has it wins:
+Each header name is sent once. If several of these groups have the same name, the earliest group wins:
 
 1. The vendor's signatures, and the headers that they cover. A header that lists signatures also gets the endpoint's.
 2. The endpoint's OAuth2 token, script headers, custom headers and signature.
@@ -31,6 +32,7 @@ from relay.domain.vendors.passwords import Password
 from relay.domain.vendors.signing import CannotSign, SignedRequest, SigningSource, sign_as_vendor
 from relay.transports.redaction import Redactor, find_credentials
 
+# The headers of the `github` profile that only name the event and its ID.
 _GITHUB_LABELS = ("x-github-delivery", "x-github-event")
 # A Base64 or hexadecimal value that is long enough to be a signature.
 _ENCODED_SIGNATURE = re.compile(r"[A-Za-z0-9+/]{27,}")
@@ -62,7 +64,10 @@ def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:
 
 
 def with_source_secrets(destination: Destination) -> Destination:
-    """Replace a handler's outdated copy of its source's secret. The stored copy changes only after the source has."""
+    """Return the destination with its source's current secret, if its own secret is an outdated copy.
+
+    The stored copy is updated only after the source's secret has changed, so it can lag behind.
+    """
     source = destination.vendor
     if source is None or source.options is None or source.secret is None or source.secret == destination.secret:
         return destination
@@ -83,7 +88,10 @@ class Handler:
 
     @classmethod
     def of(cls, destination: Destination, user_agent: str) -> Handler | None:
-        """Return None if the endpoint is not a handler, or if its source is gone and its own signature can stand in."""
+        """Return the endpoint's `Handler`, or None if it is not a handler.
+
+        Also return None if the source and its secret are gone, but the endpoint can sign with its copy of the secret.
+        """
         source = destination.vendor
         if source is None:
             return None
@@ -111,7 +119,7 @@ class Handler:
         if source.has_orphaned_copy:
             remedy = "turn off sign_as_vendor" if source.secret else "set the new source's secret"
             raise CannotSign(f"the endpoint has the secret of a deleted source; {remedy}", is_temporary=True)
-        # A masked source builds requests only for display.
+        # A masked source builds requests only for display, so any vendor's event is good enough for it.
         is_from_source = VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)
         if not is_from_source:
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
@@ -130,6 +138,7 @@ class Handler:
             body_sha256=claimed.payload_sha256,
             token_key=source.token_key,
         )
+        # OAuth2 may replace a vendor's password in `Authorization`, but not a vendor's signature.
         if self.has_oauth2 and "authorization" in dict(signed.authentication).keys() - self._password_headers():
             raise CannotSign("both its signature and OAuth2 need Authorization; remove oauth2", is_temporary=True)
         return signed
@@ -137,28 +146,32 @@ class Handler:
     def _is_from_source(self, claimed: ClaimedDelivery) -> bool:
         """Return whether the event came from this vendor source, and not from an application that had its name.
 
-        Version 0.3.0 did not store `VENDOR_MARK` with vendors' events, so their time of arrival decides.
+        `VENDOR_MARK` is a stored header that marks a vendor's event. Version 0.3.0 did not store it, so an event
+        without it counts if it arrived after the source got its current provider.
         """
         since = self.source.provider_since
-        is_vendors = VENDOR_MARK in claimed.forwarded or since is None or claimed.received_at >= since
-        return claimed.source == self.source.name and is_vendors
+        is_vendor_event = VENDOR_MARK in claimed.forwarded or since is None or claimed.received_at >= since
+        return claimed.source == self.source.name and is_vendor_event
 
     def _password_headers(self) -> set[str]:
         schemes = self.source.options.schemes if self.source.options else ()
         return {scheme.header for scheme in schemes if isinstance(scheme, Password)}
 
     def combine(self, own: OutboundRequest, signed: SignedRequest, signer: Signer, custom: Headers) -> HandlerRequest:
-        """Merge the endpoint's usual request with the vendor's. `custom` are the endpoint's and script's headers."""
+        """Merge the endpoint's usual request, `own`, with the vendor's, by the priorities in the module docstring.
+
+        `custom` holds the endpoint's custom headers and its script's headers.
+        """
         headers = {header_key(name): (name, value) for name, value in own.headers}
         authentication = dict(signed.authentication)
         merged_lists = _with_own_signatures(authentication, headers, signer, signed.body)
-        vendors = dict(signed.headers) | authentication | merged_lists
+        vendor_headers = dict(signed.headers) | authentication | merged_lists
         # Only the vendor's signatures can replace the endpoint's custom and signature headers.
         custom_names = {header_key(name) for name, value in custom if value != self.default_user_agent}
         protected = custom_names | SIGNATURE_HEADERS[signer.profile].difference(_GITHUB_LABELS)
-        signatures = authentication.keys() - self._password_headers()
-        for name, value in vendors.items():
-            if name in signatures or header_key(name) not in protected:
+        signature_names = authentication.keys() - self._password_headers()
+        for name, value in vendor_headers.items():
+            if name in signature_names or header_key(name) not in protected:
                 is_hidden = self.source.is_masked and name in signed.private
                 headers[header_key(name)] = (signed.spellings[name], MASK if is_hidden else value)
         return HandlerRequest(
@@ -170,22 +183,30 @@ class Handler:
             silence_seconds=own.silence_seconds,
             options=own.options,
             public_only=own.public_only,
-            credentials=tuple(vendors[name] for name in signed.private),
+            credentials=tuple(vendor_headers[name] for name in signed.private),
         )
 
 
 def _with_own_signatures(
-    vendors: dict[str, str], own: dict[str, tuple[str, str]], signer: Signer, body: bytes
+    vendor_headers: dict[str, str], own: dict[str, tuple[str, str]], signer: Signer, body: bytes
 ) -> dict[str, str]:
-    """Return the signature headers that both the vendor and the endpoint set, each listing both parties' signatures."""
+    """Return the signature headers that both the vendor and the endpoint set, each listing both parties' signatures.
+
+    This covers Stripe's format, which separates signatures with commas, and Standard Webhooks, which uses spaces.
+    `own` maps each of the endpoint's headers to its spelling and value.
+    """
     merged = {}
-    for name in vendors.keys() & SIGNATURE_HEADERS[signer.profile]:
+    for name in vendor_headers.keys() & SIGNATURE_HEADERS[signer.profile]:
         prefix = name.removesuffix("signature")  # For example, `webhook-` or `svix-`.
         id_header, timestamp_header = f"{prefix}id", f"{prefix}timestamp"
         if signer.profile is SignatureProfile.STRIPE:
             _, own_value = own[name]
-            merged[name] = ",".join(dict.fromkeys(f"{own_value},{vendors[name]}".split(",")))
-        elif signer.profile in STANDARD_PROFILES and id_header in vendors and timestamp_header in vendors:
-            added = signer.standard_signatures(f"{vendors[id_header]}.{vendors[timestamp_header]}.".encode(), body)
-            merged[name] = " ".join(dict.fromkeys(f"{vendors[name]} {added}".split()))
+            entries = f"{own_value},{vendor_headers[name]}".split(",")
+            merged[name] = ",".join(dict.fromkeys(entries))  # Without duplicates.
+        elif signer.profile in STANDARD_PROFILES and id_header in vendor_headers and timestamp_header in vendor_headers:
+            # The request carries the vendor's ID and timestamp, so the endpoint's signatures must cover those.
+            signed_prefix = f"{vendor_headers[id_header]}.{vendor_headers[timestamp_header]}.".encode()
+            own_signatures = signer.standard_signatures(signed_prefix, body)
+            entries = f"{vendor_headers[name]} {own_signatures}".split()
+            merged[name] = " ".join(dict.fromkeys(entries))
     return merged

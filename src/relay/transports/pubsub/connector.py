@@ -25,7 +25,7 @@ MAX_RESPONSE_BYTES = 32 * 1024
 
 
 class _Tokens:
-    """The source of one key's tokens."""
+    """Signs tokens with one key, and reuses the latest for `REUSE_SECONDS`."""
 
     def __init__(self, key: ServiceAccountKey) -> None:
         self._key = key
@@ -67,7 +67,8 @@ class Publisher:
             options=self._options,
             public_only=self._public_only,
         )
-        return Redactor([token]).redact(read_publish(await self._network.request(request), self._key_id))
+        response = await self._network.request(request)
+        return Redactor([token]).redact(read_publish(response, self._key_id))
 
     async def close(self) -> None:
         """Do nothing, because the connections belong to the HTTP sender."""

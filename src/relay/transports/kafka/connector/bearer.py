@@ -27,7 +27,7 @@ class OAuth2Login:
         self._user_agent = user_agent
 
     async def __call__(self, connection: Connection, _broker: Broker, attempt: Attempt) -> None:
-        with _for_every_broker():
+        with _as_cluster_error():
             token = await self._network.access_token(user_agent=self._user_agent, deadline=attempt.deadline)
         with _redacting(token):
             try:
@@ -49,11 +49,12 @@ class MskLogin:
         self._user_agent = user_agent
 
     async def __call__(self, connection: Connection, broker: Broker, attempt: Attempt) -> None:
-        # A cluster can advertise any host, which could reuse the token with all of the identity's permissions.
+        # A cluster can advertise any host as a broker, and that host could reuse the token with all of the identity's
+        # permissions. Without an access key, the token therefore goes only to MSK hostnames.
         if not (self._has_access_key or broker.msk_region):
             raise SendFailed(results.misconfigured(f"{broker} is not an Amazon MSK hostname, so use an access key"))
         network = self._network
-        with _for_every_broker():
+        with _as_cluster_error():
             key = await self._keys.get(client.Attempt(network.request, network.clock, *attempt))
         token = msk_token(key, self._region, attempt.timestamp, self._user_agent)
         with _redacting(token, key.session_token):
@@ -68,8 +69,8 @@ async def _present(connection: Connection, token: Secret) -> None:
 
 
 @contextmanager
-def _for_every_broker() -> Iterator[None]:
-    """Keep a failure to get credentials from being repeated for each broker."""
+def _as_cluster_error() -> Iterator[None]:
+    """Report a failure to get credentials as the whole cluster's, so that it is not repeated for each broker."""
     try:
         yield
     except SendFailed as error:
@@ -78,6 +79,7 @@ def _for_every_broker() -> Iterator[None]:
 
 @contextmanager
 def _redacting(*secrets: Secret | None) -> Iterator[None]:
+    """Convert a broker's error to a `ClusterError` whose result does not contain the secrets."""
     try:
         yield
     except BrokerError as error:
