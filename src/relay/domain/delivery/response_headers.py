@@ -71,4 +71,5 @@ def _mask(name: str, value: str) -> str:
 def _mask_link(value: str) -> str:
     """Mask a URL's user and password, its fragment, and the tokens in its path and query."""
     url, hash_sign, _ = re.sub(r"//[^/?#]*@", f"//{MASK}@", value).partition("#")
-    return mask_url(url) + (hash_sign and hash_sign + MASK)
+    masked_fragment = hash_sign and hash_sign + MASK  # Empty if the URL has no fragment.
+    return mask_url(url) + masked_fragment

@@ -3,8 +3,9 @@
 A vendor stops its own retries once Relay accepts an event. Relay therefore retries any failure of such an event for
 three days, and an open circuit breaker holds only its retries. The endpoint's other events keep their usual rules.
 
-`own` is the endpoint's `retry` option. It replaces only the numbers that it names, unless it is so short that the
-endpoint `opts_out`. The SQL function `has_vendor_retries` applies the same rule.
+In this module, `own` is the endpoint's `retry` option. Each value that it sets, such as `max_attempts`, overrides the
+one in the vendor policy. If it asks for few attempts or a short window, the endpoint gets no vendor policy at all (see
+`opts_out`). The SQL function `has_vendor_retries` applies the same rule.
 """
 
 from __future__ import annotations
@@ -32,15 +33,15 @@ MAX_ATTEMPTS = 120
 
 def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
     """Extend the installation's policy to three days, and apply an endpoint's `retry` to it."""
-    # A shorter window gets shorter delays, so that it still holds its attempts.
-    share = min(1.0, own.get("window_seconds", inf) / MIN_RETRY_SECONDS)
-    max_seconds = max(default.max_seconds, MAX_DELAY_SECONDS * share)
+    # If the endpoint's window is under three days, shorten the longest delay in proportion, so that the attempts fit.
+    window_share = min(1.0, own.get("window_seconds", inf) / MIN_RETRY_SECONDS)
+    max_delay = max(default.max_seconds, MAX_DELAY_SECONDS * window_share)
     policy = replace(
         default,
         max_attempts=max(default.max_attempts, MAX_ATTEMPTS),
-        max_seconds=max_seconds,
-        # The extra delay plans the last attempt after the three days, instead of just before their end.
-        window_seconds=max(default.window_seconds, MIN_RETRY_SECONDS + max_seconds * (1 + default.jitter)),
+        max_seconds=max_delay,
+        # Add one longest delay, so that the last attempt falls after the three days instead of just before their end.
+        window_seconds=max(default.window_seconds, MIN_RETRY_SECONDS + max_delay * (1 + default.jitter)),
     ).with_overrides(own)
     if policy.schedule or "max_attempts" in own:
         return policy
@@ -50,7 +51,8 @@ def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
 def _attempts_to_fill_window(policy: RetryPolicy) -> int:
     """Return how many attempts fit in the window with the shortest delays that jitter allows.
 
-    Handlers store this number, and Relay recognizes it as their default, so it must not change.
+    The result must not change between releases. A handler stores it in its `retry`, and Relay compares the stored
+    number to recognize a handler's default policy.
     """
     attempts, seconds = 1, 0.0
     while attempts < MAX_OWN_ATTEMPTS:
@@ -62,24 +64,27 @@ def _attempts_to_fill_window(policy: RetryPolicy) -> int:
 
 
 def is_complete(own: Mapping[str, Any]) -> bool:
-    """Return whether an endpoint's `retry` leaves no number to a default."""
+    """Return whether an endpoint's `retry` sets every value of a policy, itself or through a preset."""
     return "preset" in own or own.keys() == DEFAULT.numbers().keys()
 
 
 def opts_out(own: Mapping[str, Any]) -> bool:
-    """Return whether an endpoint's `retry` asks for no more attempts, or no more time, than other events get."""
+    """Return whether an endpoint's `retry` limits the attempts or the window to Relay's usual default or less."""
     attempts, window = own.get("max_attempts", inf), own.get("window_seconds", inf)
     return bool(attempts <= DEFAULT.max_attempts or window <= DEFAULT.window_seconds)
 
 
 def with_vendor_policy(default: RetryPolicy, own: Mapping[str, Any] | None = None) -> RetryPolicy:
-    """Return the policy for an endpoint's `retry`, along with its policy for vendors' events."""
+    """Return the policy for an endpoint's `retry`. Its `for_vendors` is the policy for vendors' events, if any."""
     return _shared_policy(default, tuple((own or {}).items()))
 
 
 @lru_cache(maxsize=256)
 def _shared_policy(default: RetryPolicy, items: tuple[tuple[str, Any], ...]) -> RetryPolicy:
-    """Build a policy that endpoints with equal `retry` options share. A chat's default `retry` counts as unset."""
+    """Build the policy, which is cached so that endpoints with equal `retry` options share it.
+
+    The vendor policy ignores a chat endpoint's default `retry`.
+    """
     own = dict(items)
     for_vendors = None if opts_out(own) else vendor_policy(default, {} if own == CHAT_RETRY_OVERRIDES else own)
     return replace(default.with_overrides(own), for_vendors=for_vendors)
@@ -97,8 +102,9 @@ def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy
 
 def event_policy(policy: RetryPolicy, forwarded: Sequence[tuple[str, str]]) -> RetryPolicy:
     """Return the policy for an event, given its endpoint's policy and its stored headers."""
-    # An event from `relay sources test` gets one attempt.
-    if TEST_MARK in forwarded:  # The window still bounds the retries of internal failures, which use no attempt.
+    if TEST_MARK in forwarded:
+        # An event from `relay sources test` gets one attempt. Internal failures use no attempt, so the window still
+        # bounds their retries.
         return replace(policy, max_attempts=1, window_seconds=min(policy.window_seconds, DEFAULT.window_seconds))
     return policy.for_vendors if policy.for_vendors is not None and VENDOR_MARK in forwarded else policy
 

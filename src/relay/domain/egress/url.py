@@ -35,7 +35,8 @@ _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _NAME = re.compile(rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*")
 # A host whose last label is a number, such as "10.0.0.1" or "0x7f". It must then be a valid IPv4 address.
 _ENDS_IN_NUMBER = re.compile(r"(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?")
-# RFC 3986, 3.3 and 3.4, plus brackets and pipes, which are common in query strings and which parsers leave alone.
+# A stray %, or a character that RFC 3986 (3.3 and 3.4) does not allow in a path or query. Brackets and pipes do not
+# match, because they are common in query strings and parsers leave them alone.
 _NEEDS_ENCODING = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 # Browsers and Svix also leave these as they are: ^ and a stray % anywhere, and braces, ` and \ in a query.
 _LITERAL_IN_PATH, _LITERAL_IN_QUERY = "%^", "%^{}`\\"
@@ -89,7 +90,8 @@ def keep_literals(normalized: str, text: str) -> str:
     assert parts is not None, "the URL must be valid"
     path, query = parts["path"] or "/", parts["query"] or ""
     literal = _encode(path, _LITERAL_IN_PATH) + _encode(query, _LITERAL_IN_QUERY)
-    return normalized.removesuffix(_encode(path + query)) + literal
+    origin = normalized.removesuffix(_encode(path + query))  # Empty if `normalized` is only a path and query.
+    return origin + literal
 
 
 def _suggestion(text: str) -> str:
@@ -227,4 +229,5 @@ def _parse_path(path: str, query: str) -> str:
 
 
 def _encode(text: str, literal: str = "") -> str:
+    """Percent-encode the characters that need it, except those in `literal`. Valid escapes stay as they are."""
     return _NEEDS_ENCODING.sub(lambda character: quote(character[0], literal), text)

@@ -23,11 +23,14 @@ _LAZY = frozenset({LazyObject, LazyArray})
 _NUMBERS = (int, float)
 _SCALARS = (str, int, float, bool, type(None))
 _CHARACTERS_PER_STEP = 64
-_STEPS_PER_TIME = 10
+_STEPS_PER_TIMESTAMP = 10
 
 
 class Operator(NamedTuple):
-    """A comparison operator. `operand` describes the operands that `accepts` allows."""
+    """A comparison operator. Its operand is the value in the filter, such as the 5 in `{"$gt": 5}`.
+
+    `accepts` checks an operand, `operand` describes the valid ones for error messages, and `compile` builds the test.
+    """
 
     operand: str
     accepts: Callable[[Any], bool]
@@ -37,7 +40,9 @@ class Operator(NamedTuple):
 def equals(value: object, other: object) -> bool:
     """Compare JSON values. Unlike in Python, a boolean never equals a number."""
     if value != other:
+        # A lazy container never compares equal with `==`, so compare its contents.
         return type(value) in _LAZY and _equals_lazily(value, other)
+    # Python considers them equal. They still differ if one has a boolean where the other has 1 or 0.
     if isinstance(value, dict) and isinstance(other, dict):
         return all(equals(member, other[key]) for key, member in value.items())
     if isinstance(value, list) and isinstance(other, list):
@@ -56,15 +61,16 @@ def _equals_lazily(value: object, other: object) -> bool:
 
 
 def equal_to(operand: object) -> Test:
-    """Return a test for an equal value. A time equals every spelling of its instant."""
+    """Return a test for an equal value. Two timestamps are equal if they denote the same instant."""
     if instant := parse_time(operand):
         return lambda value, event: _read_time(value, event) == instant
     return lambda value, _: equals(value, operand)
 
 
 def _read_time(value: object, event: FilterInput) -> Instant | None:
+    """Parse a timestamp and count the work. Return None for any other value."""
     if instant := parse_time(value):
-        event.spend(_STEPS_PER_TIME)
+        event.spend(_STEPS_PER_TIMESTAMP)
     return instant
 
 
@@ -74,18 +80,20 @@ def _equality(expected: bool, operand: object) -> Test:
 
 
 def _ordering(compare: Callable[[Any, Any], bool], operand: object) -> Test:
-    types = (str,) if isinstance(operand, str) else _NUMBERS
-    limit = parse_time(operand)
+    """Compile `$gt`, `$gte`, `$lt` or `$lte`. Two timestamps are compared as instants, and other strings as text."""
+    comparable_types = (str,) if isinstance(operand, str) else _NUMBERS
+    operand_instant = parse_time(operand)
 
     def in_range(value: object, event: FilterInput) -> bool:
-        if limit and (instant := _read_time(value, event)):
-            return compare(instant, limit)
-        return type(value) in types and compare(value, operand)
+        if operand_instant and (instant := _read_time(value, event)):
+            return compare(instant, operand_instant)
+        return type(value) in comparable_types and compare(value, operand)
 
     return in_range
 
 
 def _one_of(expected: bool, items: list[object]) -> Test:
+    """Compile a test for a scalar that is among `items`, or for a timestamp with the same instant as one of them."""
     # The flag keeps true and 1 apart, which Python considers equal.
     members = {(type(item) is bool, item) for item in items}
     instants = set(filter(None, map(parse_time, items)))
@@ -125,7 +133,9 @@ def _existence(expected: bool) -> Test:
 
 
 def _one_or_many(types: tuple[type, ...], operand: object) -> bool:
-    return all(type(item) in types for item in (operand if isinstance(operand, list) else [operand]))
+    """Return whether the operand has one of the types, or is a list of such values."""
+    items = operand if isinstance(operand, list) else [operand]
+    return all(type(item) in types for item in items)
 
 
 # Each pair is an `Operator`'s `operand` and `accepts`.

@@ -29,7 +29,7 @@ from relay.domain.filters.payload import ARRAYS, MISSING, OBJECTS, ReadLimitExce
 MAX_BYTES = 4096
 MAX_CONDITIONS = 64
 MAX_DEPTH = 8
-"""Maximum number of objects and arrays that can be nested inside a filter. The arrays of `$and` and `$or` are free."""
+"""Maximum nesting of objects and arrays inside a filter's outer object. The arrays of `$and` and `$or` do not count."""
 
 Path = tuple[str | int, ...]
 
@@ -56,17 +56,18 @@ class Filter:
         return _Compiler().event(json.loads(self.text), (), 0)
 
     def matches(self, event: FilterInput) -> bool:
-        """Return whether the event matches. An event beyond the work limit does, so that it is not lost.
+        """Return whether the event matches. An event that exceeds the work limit matches, so that it is not lost.
 
         A payload over 1 MiB can raise `TooComplex`.
         """
-        steps = event.steps_left
+        steps_before = event.steps_left
         try:
-            return self._test(event, event)
+            return self._test(event, event)  # At the top level, the value under test is the event itself.
         except WorkLimitExceeded:
             return True
-        except (ReadLimitExceeded, RecursionError):  # A lazy read starts deeper in the stack than the first check.
-            event.steps_left = steps
+        except (ReadLimitExceeded, RecursionError):
+            # A payload that passed the first syntax check can still overflow the stack, as lazy reads start deeper.
+            event.steps_left = steps_before
         # Reading the large payload field by field has failed, so parse all of it and try again.
         event.build()
         with suppress(WorkLimitExceeded):
@@ -99,7 +100,8 @@ class _Compiler:
 
     def __init__(self) -> None:
         self.conditions = 0
-        # The number of parts compiled so far. Its increase across a pattern is that pattern's cost per array element.
+        # The number of values and comparisons compiled so far. Trying a pattern on one array element costs one step of
+        # the work limit for each of its parts. That cost is the growth of this number while the pattern is compiled.
         self._parts_compiled = 0
 
     def event(self, pattern: object, path: Path, depth: int) -> Test:
@@ -113,8 +115,8 @@ class _Compiler:
                 tests.append(self._logical(key, member, (*path, key), depth, self.event))
             elif key in FIELDS:
                 test = self.value(member, (*path, key), depth + 1)
-                is_exact = key == "time" and _has_fraction(member)
-                tests += _exact_time_tests(member) if is_exact else [_event_field(FIELDS[key], test)]
+                needs_exact_time = key == "time" and _has_fraction(member)
+                tests += _exact_time_tests(member) if needs_exact_time else [_event_field(FIELDS[key], test)]
             else:
                 allowed = ", ".join([*FIELDS, *_LOGICAL])
                 raise InvalidFilter((*path, key), f"Unknown key. Put payload fields under `data`. Allowed: {allowed}")
@@ -123,6 +125,7 @@ class _Compiler:
         return _all(tests)
 
     def value(self, pattern: object, path: Path, depth: int) -> Test:
+        """Compile a pattern that applies to one JSON value."""
         self._parts_compiled += 1
         if isinstance(pattern, dict | list):
             _check_depth(path, depth)
@@ -133,14 +136,18 @@ class _Compiler:
             items = [self.value(item, (*path, index), depth + 1) for index, item in enumerate(pattern)]
             return _contains_all(items, self._parts_compiled - before)
         self._count_condition(path)
-        if isinstance(pattern, list):
-            return _contains_all([], 1)
-        if isinstance(pattern, dict):
-            return _or_any_element(lambda value, _: type(value) in OBJECTS, 1)
+        if isinstance(pattern, list):  # `[]` matches any array.
+            return _contains_all([], cost=1)
+        if isinstance(pattern, dict):  # `{}` matches any object.
+            return _or_any_element(lambda value, _: type(value) in OBJECTS, cost=1)
         _check_literal(pattern, path, depth)
-        return _or_any_element(equal_to(pattern), 1)
+        return _or_any_element(equal_to(pattern), cost=1)
 
     def _object(self, pattern: dict[str, Any], path: Path, depth: int) -> Test:
+        """Compile an object of field names and operators.
+
+        If it names fields and the value is an array, one element must pass all the tests except the comparisons.
+        """
         before = self._parts_compiled
         comparisons, others = [], []
         for key, member in pattern.items():
@@ -221,11 +228,16 @@ def _all(tests: Sequence[Test]) -> Test:
 
 
 def _has_fraction(pattern: object) -> bool:
+    """Return whether a pattern has a time with a fraction of a second, such as `12:00:00.5`."""
     return bool(_FRACTION_OF_A_SECOND.search(json.dumps(pattern)))
 
 
 def _exact_time_tests(pattern: object) -> list[Test]:
-    """Give the exact time of arrival only to the operators whose operand has a fraction."""
+    """Compile a pattern for the event's `time`, with one test for each operator.
+
+    An operand with a fraction of a second is compared with the exact time of arrival. Any other is compared with that
+    time in whole seconds.
+    """
     parts = [{name: member} for name, member in pattern.items()] if isinstance(pattern, dict) else [pattern]
     return [_event_field(exact_time if _has_fraction(part) else FIELDS["time"], compile_value(part)) for part in parts]
 
@@ -259,6 +271,8 @@ def _or_any_element(test: Test, cost: int) -> Test:
 
 
 def _contains_all(tests: Sequence[Test], cost: int) -> Test:
+    """Return a test for an array in which each of `tests` matches some element. Each element takes `cost` steps."""
+
     def contains_all(value: Any, event: FilterInput) -> bool:  # noqa: ANN401 - any JSON value
         if type(value) not in ARRAYS:
             return False

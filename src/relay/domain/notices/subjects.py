@@ -20,10 +20,10 @@ MAX_COUNTED = 100_000
 
 @dataclass(frozen=True, slots=True)
 class Affected:
-    """The numbers of events that wait to be delivered, and of dead letters.
+    """The events that a problem affects: the number that wait to be delivered, and the number of dead letters.
 
-    `retries_until` is about when the oldest failing event gets its last attempt, if it never has to wait.
-    `expires_at` is when it reaches the endpoint's maximum age.
+    `retries_until` estimates when the oldest failing event gets its last attempt, assuming that no attempt is delayed.
+    `expires_at` is when that event reaches the endpoint's maximum age.
     """
 
     waiting: int = 0
@@ -52,7 +52,10 @@ class DeadLetters:
 
 @dataclass(frozen=True, slots=True)
 class FailingEvent:
-    """An endpoint's oldest delivery that is being retried. The newest such delivery first failed at `grew_at`."""
+    """An endpoint's oldest delivery that is being retried.
+
+    `grew_at` is when the set of such deliveries last grew, which is when the newest one first failed.
+    """
 
     receipt_id: UUID
     since: datetime
@@ -92,21 +95,22 @@ class WatchedEndpoint:
     url: str = ""
     description: str | None = None
     customer_uid: str | None = None
-    # False if its failure is for another tenant to fix.
+    # False if another tenant must fix its failure.
     can_fix: bool = True
     is_active: bool = True
+    # Whether its health status is `ok`.
     is_ok: bool = False
     failing_since: datetime | None = None
     # Set only if it is active, and has failed since it last succeeded or was resumed.
     last_failed_at: datetime | None = None
     last_error: str | None = None
-    # Whether those failures are all retries of events that had failed before.
+    # Whether its current failures are all retries of events that had failed before.
     fails_only_retries: bool = False
-    # Whether just one other event is among them.
+    # Whether its current failures are such retries, plus exactly one new event.
     fails_one_new_event: bool = False
-    # Whether events are waiting for it, or it skips them.
+    # Whether it has a backlog, or is disabled and skips new events.
     misses_events: bool = False
-    # The time of a dead letter that blocks later events.
+    # For an ordered endpoint, the time of a dead letter that blocks later events.
     blocked_since: datetime | None = None
     # Set only if Relay disabled it.
     disabled_at: datetime | None = None
@@ -132,16 +136,17 @@ class WatchedSource:
     expect_every_seconds: int | None = None
     # The requests that it has rejected in a row.
     rejected: Rejected | None = None
-    # The explanation of the last one, or None if its cause is known to be fixed.
+    # The explanation of the last rejection, or None if its cause is known to be fixed.
     rejection: str | None = None
     # Whether it stores rejected requests for a retry.
     has_kept_requests: bool = False
+    # The code for the cause of the last rejection.
     rejection_cause: str | None = None
-    # The stored ones that probably met a wrong or missing secret.
+    # The stored requests that were probably rejected because the source's secret was wrong or missing.
     mismatches: KeptMismatches | None = None
     # The part of `rejected` that no bot would send, such as requests with a wrong signature.
     signed: SignedRejected | None = None
-    # Whether it has never had an event, or none for as long as its last ten took.
+    # Whether it has never had an event, or has only rejected requests for as long as its last ten events took.
     is_overdue: bool = False
     provider: str | None = None
     # Its latest event types and its handlers.
@@ -161,12 +166,16 @@ class WatchedTenant:
     unrouted: DeadLetters | None = None
     # The API keys and application sources whose events keep failing.
     producers: tuple[FailingProducer, ...] = ()
+    # The types of the latest events that matched no endpoint, newest first.
     unrouted_types: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """The operator's concerns. `disk` is None in a process that cannot see the embedded database's volume."""
+    """The state of the disk, the backups and the database, about which the operator gets notices.
+
+    `disk` is None in a process that cannot see the embedded database's volume.
+    """
 
     disk: DiskStatus | None
     backups: BackupStatus

@@ -31,7 +31,7 @@ class OpenProblem:
     customer: str | None = None
     customer_uid: str | None = None
     blocks_events: bool = False
-    # Whether a source stores rejected requests that probably met a wrong or missing secret.
+    # Whether a source stores requests that it probably rejected because its secret was wrong or missing.
     has_mismatches: bool = False
     # The API key or application source whose events keep failing.
     producer: FailingProducer | None = None
@@ -44,7 +44,7 @@ class OpenProblem:
 
 @dataclass(frozen=True, slots=True)
 class ProblemSummary:
-    """Some open problems, and whether there are no others."""
+    """A list of open problems. `is_complete` is false if there may be more."""
 
     problems: Sequence[OpenProblem]
     is_complete: bool
@@ -55,7 +55,11 @@ def is_grouped(kind: str, *, blocks_events: bool) -> bool:
 
 
 def summarize(tenants: Iterable[WatchedTenant], now: datetime, *, is_complete: bool) -> ProblemSummary:
-    """List the problems in the order of their notices. Grouped ones come last, so that they crowd out no others."""
+    """List up to `MAX_PROBLEMS` problems, in the order of `Kind`.
+
+    Grouped problems come last, so that one outage cannot push the others off the list. Pass `is_complete=False`
+    if `tenants` is already incomplete.
+    """
     problems = [problem for tenant in tenants for problem in _problems_of(tenant, now)]
     problems.sort(key=_rank)
     return ProblemSummary(problems[:MAX_PROBLEMS], is_complete and len(problems) <= MAX_PROBLEMS)
@@ -76,13 +80,15 @@ def _with_evidence(found: OpenProblem, endpoint: WatchedEndpoint) -> OpenProblem
 
 def failure_of(kind: Kind, endpoint: WatchedEndpoint) -> Failure:
     """Return the failure that shows an endpoint's problem of this kind."""
-    evidence = {Kind.DEAD_LETTERS: endpoint.dead_letters, Kind.EVENT_FAILING: endpoint.failing_event}.get(kind)
+    evidence_by_kind = {Kind.DEAD_LETTERS: endpoint.dead_letters, Kind.EVENT_FAILING: endpoint.failing_event}
+    evidence = evidence_by_kind.get(kind)
     if evidence is None:
         return Failure(error=endpoint.last_error)
     return evidence.failure or Failure()
 
 
 def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
+    """Yield the open problems of a tenant and of its endpoints and sources, each with the details of its subject."""
     for finding in open_problems(tenant, now):
         subject, problem = finding.subject, finding.problem
         assert problem is not None, "only findings with a problem are open"
@@ -90,6 +96,7 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
         if isinstance(subject, WatchedEndpoint):
             found = _with_evidence(found, subject)
         elif isinstance(subject, WatchedSource):
+            # The event types that no longer have a handler, latest first.
             lost = lost_types(subject.routing) if problem.kind is Kind.UNROUTED_EVENTS else {}
             found = replace(found, provider=subject.provider, event_type=next(iter(lost), None))
         if isinstance(subject, WatchedEndpoint | WatchedSource):
@@ -102,10 +109,10 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
                 customer_uid=subject.customer_uid,
                 has_mismatches=isinstance(subject, WatchedSource) and subject.mismatches is not None,
             )
-        elif problem.kind is Kind.PRODUCER_FAILING:
+        elif problem.kind is Kind.PRODUCER_FAILING:  # List each failing API key or application source separately.
             yield from (
                 replace(found, since=producer.first_at, name=producer.name, producer=producer)
                 for producer in tenant.producers
             )
-        else:
+        else:  # The tenant has events that matched no endpoint.
             yield replace(found, event_type=next(iter(tenant.unrouted_types), None))

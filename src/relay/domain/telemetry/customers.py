@@ -1,8 +1,11 @@
 """Decide whether a failure among customers is widespread.
 
-In a window of time, a customer is failing if one of its endpoints began to fail in the window and has not recovered. It
-is active if it is failing, or if it has no failing endpoint and received a delivery in the window. A failure is
-widespread if, in any window, at least half of the active customers are failing, and at least three.
+Customers are counted in several windows of time that end now. In a window:
+
+- A customer is failing if one of its endpoints began to fail in the window and has not recovered.
+- A customer is active if it is failing, or if it has no failing endpoint and received a delivery in the window.
+
+A failure is widespread if, in any window, at least three customers and at least half of the active ones are failing.
 
 The short windows detect an outage before most customers have had an event. The long ones keep counting the customers
 that are blocked or disabled, and so get no attempts. An endpoint that has failed for longer than the longest window is
@@ -45,7 +48,7 @@ class CustomerGroup(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class CustomerActivity:
-    """The numbers of active and failing customers in one window, and the error that most of the failing ones have."""
+    """The numbers of active and failing customers in one window, and their most frequent error."""
 
     active: int
     failing: int
@@ -53,7 +56,10 @@ class CustomerActivity:
     window_seconds: int
     is_outage: bool = False
     shared_symptom: str | None = None
-    """The error, or `NO_RESPONSE`, that most failing customers, and at least three, have in a widespread failure."""
+    """In a widespread failure, the error (or `NO_RESPONSE`) of more than half of the failing customers.
+
+    It is None unless at least three customers share it.
+    """
 
     def explains(self, error: str | None) -> bool:
         """Return whether an endpoint's `last_error` is probably part of an outage on Relay's side."""
@@ -79,7 +85,7 @@ class InstallationActivity:
 
     @property
     def widespread_failures(self) -> int:
-        """The number of organizations with a widespread failure. One that shows only in the total counts as one."""
+        """The number of organizations with a widespread failure, or 1 if the failure is widespread only in `total`."""
         return sum(activity.is_widespread for activity in self.organizations.values()) or int(self.total.is_widespread)
 
 
@@ -99,15 +105,16 @@ def customer_activity(groups: Sequence[CustomerGroup]) -> CustomerActivity:
         return windows[0]
     # `widespread` runs from the longest window to the shortest. The shortest with a shared symptom decides.
     symptoms = (_shared_symptom(groups, window) for window in reversed(widespread))
+    longest, shortest = widespread[0], widespread[-1]
     return replace(
-        widespread[0],
-        is_outage=widespread[-1].window_seconds <= MAX_OUTAGE_SECONDS,
+        longest,
+        is_outage=shortest.window_seconds <= MAX_OUTAGE_SECONDS,
         shared_symptom=next(filter(None, symptoms), None),
     )
 
 
 def _symptom(error: str) -> str:
-    """Group the errors without a response, because one network problem can cause several of them."""
+    """Map all errors without a response to `NO_RESPONSE`, because one network problem can cause several of them."""
     return NO_RESPONSE if error in _NO_RESPONSE_ERRORS else error
 
 

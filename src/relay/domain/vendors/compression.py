@@ -16,7 +16,7 @@ _GZIP_OR_ZLIB = 32 + zlib.MAX_WBITS
 _RAW_DEFLATE = -zlib.MAX_WBITS
 # Senders disagree on whether `deflate` has a zlib header.
 _FORMATS = {b"gzip": (_GZIP_OR_ZLIB,), b"x-gzip": (_GZIP_OR_ZLIB,), b"deflate": (_GZIP_OR_ZLIB, _RAW_DEFLATE)}
-_NOT_TEXT = re.compile(rb"[\x00-\x08\x0e-\x1f]")
+_CONTROL_CHARACTER = re.compile(rb"[\x00-\x08\x0e-\x1f]")
 
 
 class ExpandsTooFar(ValueError):
@@ -28,22 +28,27 @@ class UnreadableBody(ValueError):
 
 
 def decompress(body: bytes, content_encoding: bytes, limit: int) -> bytes:
-    """Return the readable body. Raise `ExpandsTooFar` or `UnreadableBody`."""
-    coding = b",".join(word for word in content_encoding.lower().replace(b",", b" ").split() if word != b"identity")
+    """Return the decompressed body. Raise `ExpandsTooFar` or `UnreadableBody`.
+
+    A body that cannot be decompressed is returned unchanged if it looks like text. Some senders put a charset in
+    `Content-Encoding`, and some proxies keep the header after they decompress.
+    """
+    words = content_encoding.lower().replace(b",", b" ").split()
+    coding = b",".join(word for word in words if word != b"identity")
     if not coding:
         return body
     for window_bits in _FORMATS.get(coding, ()):
         if (inflated := _inflate(body, window_bits, limit)) is not None:
             return inflated
     # A short compressed body can lack control characters, but is then hardly ever valid UTF-8.
-    if _NOT_TEXT.search(body) or (COMPRESSION.search(coding.decode("latin-1")) and find_invalid_utf8(body) is not None):
+    names_compression = COMPRESSION.search(coding.decode("latin-1"))
+    if _CONTROL_CHARACTER.search(body) or (names_compression and find_invalid_utf8(body) is not None):
         raise UnreadableBody
-    # Some senders put a charset in this header, and some proxies keep the header after they decompress.
     return body
 
 
 def _inflate(rest: bytes, window_bits: int, limit: int) -> bytes | None:
-    """Return None unless the input is one or more whole streams."""
+    """Decompress concatenated streams. Return None if one is damaged or cut off, or if there are too many."""
     parts = []
     for _ in range(MAX_MEMBERS):
         stream = zlib.decompressobj(window_bits)
@@ -58,6 +63,6 @@ def _inflate(rest: bytes, window_bits: int, limit: int) -> bytes | None:
         if not stream.eof:
             return None
         rest = stream.unused_data
-        if not rest.lstrip(b"\0\r\n"):
+        if not rest.lstrip(b"\0\r\n"):  # Ignore trailing padding and line breaks.
             return b"".join(parts)
     return None

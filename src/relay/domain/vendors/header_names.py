@@ -33,12 +33,14 @@ _TRUSTED_BY_RECEIVERS = re.compile(
     r"|(content-profile|origin|prefer|x-(admin|email|groups?|internal|method|requested-with|roles?|userinfo)"
     r"|x-(preferred-)?user(-?(email|groups|id|name|roles?))?)$"
 )
+# Names that suggest a credential, such as `x-api-key` and `x-auth-token`. The word `author` does not count.
 _SECRET = re.compile(r"auth(?!or\b)|credential|jwt|key|pass|secret|session|token")
 # Harmless names that `_SECRET` or `_PROOF` could match, such as `idempotency-key` and `x-signature-timestamp`.
-_DESCRIPTION = re.compile(
+_HARMLESS = re.compile(
     r"(idempotency-(key|token)|event-key|key-?(id|identifier)|authorization-digest"
     r"|-(algo|algorithm|method|settings|timestamp|type|version))$"
 )
+# Names of signatures and digests, such as `x-hub-signature-256` and `content-md5`, but not `x-hmac-key`.
 _PROOF = re.compile(r"signature|hmac(?!.*(key|secret))|\b(checksum|digest|hash|md5|sig|sign)\b")
 
 
@@ -51,18 +53,19 @@ class HeaderKind(Enum):
     SECRET = auto()
     """A possible password, which is valid for any request."""
     PROXY = auto()
-    """A header that proxies add or frameworks trust, but that a source's options can claim for the vendor."""
+    """A header that proxies add or frameworks trust. A source's options can declare that the vendor sends it."""
     CONNECTION = auto()
     """A header that describes the request to Relay, and that no handler gets."""
 
 
 @lru_cache(maxsize=1_024)
 def _classify(name: str) -> HeaderKind:
+    # CloudEvents headers (`ce-`) are reserved too, but they describe the event rather than the connection.
     if _NEVER_PASSED.search(name) or (is_reserved(name) and not name.startswith("ce-")):
         return HeaderKind.CONNECTION
     if _FROM_A_PROXY.match(name) or _TRUSTED_BY_RECEIVERS.match(name):
         return HeaderKind.PROXY
-    if _DESCRIPTION.search(name):
+    if _HARMLESS.search(name):
         return HeaderKind.ORDINARY
     if _PROOF.search(name) and not name.endswith(("key", "secret", "token")):
         return HeaderKind.PROOF
@@ -70,6 +73,7 @@ def _classify(name: str) -> HeaderKind:
 
 
 def header_kind(name: str) -> HeaderKind:
+    """Classify a lowercase header name. A malformed or overlong name counts as `CONNECTION`, so no handler gets it."""
     return _classify(header_key(name)) if _NAME.fullmatch(name) else HeaderKind.CONNECTION
 
 

@@ -1,6 +1,7 @@
 """The signatures of vendors that the options of `Hmac` cannot describe. The rules in `schemes` apply to them too.
 
-Each scheme verifies a vendor's request, where None means authentic, and signs Relay's request to a handler.
+A scheme's `verify` checks a vendor's request, and returns None if it is authentic. Its `sign` signs Relay's request to
+a handler.
 """
 
 # ruff: noqa: ARG002 - all schemes share the same method signatures
@@ -17,9 +18,7 @@ from dataclasses import dataclass
 from itertools import islice
 from urllib.parse import unquote
 
-from relay.domain.vendors.keys import (
-    load_public_key,
-)
+from relay.domain.vendors.keys import load_public_key
 from relay.domain.vendors.original import Headers, Layout
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.request import VendorRequest, parse_form
@@ -30,9 +29,10 @@ MAX_SIGNED_FORM_BYTES = 131_072
 # Twilio may have signed another spelling of the URL, such as with a port. Each costs another hash of the request.
 MAX_URL_SPELLINGS = 512
 MAX_BYTES_FOR_SPELLINGS = 1_048_576
-# The tokens that Relay signs when X tests the URL.
+# X (Twitter) tests a webhook URL by sending a challenge token, which Relay signs. This is the form of such a token.
 X_CHALLENGE = re.compile(rb"[A-Za-z0-9+/=_-]{8,1024}")
 _TWILIO_SETTINGS = "x-twilio-webhooks-signature-settings"
+# The percent escapes that HubSpot decodes before it signs a URL, such as `%3A` for a colon.
 _DECODED_BY_HUBSPOT = re.compile(r"%(?:2[14789ACF]|3[ABF]|40)", re.IGNORECASE)
 
 
@@ -48,12 +48,14 @@ class HubSpotHmac(Hmac):
     def sign(
         self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
     ) -> Headers:
-        """Also sign with the older version that the request names. That is a plain hash."""
+        """Return the HMAC's headers. If the request names version v1 or v2, add that signature, a plain SHA-256."""
         signed = super().sign(self._decoded(request), secrets, now, layout)
-        target = {b"v1": "", b"v2": "POST" + request.url}.get(request.header("x-hubspot-signature-version"))
-        if target is None:
+        # The text that each older version hashes between the secret and the body.
+        infixes = {b"v1": "", b"v2": "POST" + request.url}
+        infix = infixes.get(request.header("x-hubspot-signature-version"))
+        if infix is None:
             return signed
-        older = hashlib.sha256((secrets[0] + target).encode() + request.body).hexdigest()
+        older = hashlib.sha256((secrets[0] + infix).encode() + request.body).hexdigest()
         return (*signed, ("x-hubspot-signature", older))
 
     def _decoded(self, request: VendorRequest) -> VendorRequest:
@@ -63,7 +65,10 @@ class HubSpotHmac(Hmac):
 
 
 class XHmac(Hmac):
-    """An HMAC of any body that cannot be a challenge. X's handshake signs challenges with the same key, for anyone."""
+    """An HMAC of the body, which rejects a body that looks like a challenge token.
+
+    Relay signs a challenge token for anyone who asks, with the same key. That signature must not pass as an event's.
+    """
 
     def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         is_challenge = X_CHALLENGE.fullmatch(request.body)
@@ -82,8 +87,8 @@ class TwilioHmac(Scheme):
         if isinstance(fields, Rejection):
             return fields
         algorithm = self._algorithm(request)
-        affordable = MAX_BYTES_FOR_SPELLINGS // (len(request.url) + len(fields))
-        for url in islice(spellings(request.url), min(affordable, MAX_URL_SPELLINGS)):
+        affordable_spellings = MAX_BYTES_FOR_SPELLINGS // (len(request.url) + len(fields))
+        for url in islice(spellings(request.url), min(affordable_spellings, MAX_URL_SPELLINGS)):
             digest = hmac.digest(secret.encode(), url + fields, algorithm)
             if hmac.compare_digest(b64encode(digest), request.header(self.header)):
                 return None
@@ -96,12 +101,13 @@ class TwilioHmac(Scheme):
     def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
         """Return the URL and body to sign. Unless the body is a signable form, put its current hash in the URL."""
         is_form = not request.body or b"x-www-form-urlencoded" in request.header("content-type").lower()
+        # `_signed_fields` returns a `Rejection` instead of bytes for a form that is too large.
         if is_form and b"bodySHA256" not in request.query() and isinstance(self._signed_fields(request), bytes):
             return request.url, request.body
         base, _, query = request.url.partition("?")
-        fields = [field for field in query.split("&") if field and not field.startswith("bodySHA256=")]
-        fields.append(f"bodySHA256={hashlib.sha256(request.body).hexdigest()}")
-        return f"{base}?{'&'.join(fields)}", request.body
+        parameters = [part for part in query.split("&") if part and not part.startswith("bodySHA256=")]
+        parameters.append(f"bodySHA256={hashlib.sha256(request.body).hexdigest()}")
+        return f"{base}?{'&'.join(parameters)}", request.body
 
     def sign(
         self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
@@ -133,7 +139,7 @@ class Ecdsa(Scheme):
 
     def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         timestamp = request.header(self.timestamp_header)
-        # Nothing separates the timestamp from the body, so only its length keeps bytes from moving between them.
+        # The signed text has no separator. A fixed length stops an attacker from moving digits into or out of the body.
         if not re.fullmatch(rb"\d{10}", timestamp):
             return Rejection.TIMESTAMP_INVALID
         try:

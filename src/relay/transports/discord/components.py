@@ -10,23 +10,27 @@ from relay.transports.chat.text import LengthUnit, truncate
 # Discord's numbers for the types of component.
 _ROW, _BUTTON, _TEXT_DISPLAY = 1, 2, 10
 _LINK_STYLE = 5
-_MAX_ITEMS = 5
+_MAX_ITEMS = 5  # Rows in a message, and buttons in a row.
 _MAX_URL_LENGTH = 512
 _URL = re.compile(r"https?://[^\s/?#]+\.[^\s/?#.]+(?:[/?#]\S*)?|discord://\S+", re.IGNORECASE)
+# The longest allowed text, by component type and field.
 _MAX_LENGTHS = {(_BUTTON, "label"): 80, (_TEXT_DISPLAY, "content"): 4000}
 
 
 def are_components(value: object) -> bool:
+    """Return whether the value is a non-empty list of objects that each have a component type."""
     return isinstance(value, list) and bool(value) and all(map(_type, value))
 
 
 def can_enable_components(message: Mapping[str, object]) -> bool:
-    """Return whether a channel's webhook can show a message's components without risking its other content.
+    """Return whether it is safe to ask a channel's webhook to show the message's components.
 
-    Discord ignores them unless the request enables them. It then rejects the whole message if one is invalid.
+    Discord ignores components unless the request enables them. It then rejects the whole message if one is invalid.
+    If the message has other content to lose, only rows of valid link buttons are therefore safe.
     """
     components = message.get("components")
-    if any(map(message.get, ("content", "embeds", "poll"))):
+    has_other_content = any(message.get(name) for name in ("content", "embeds", "poll"))
+    if has_other_content:
         return _is_list_of(_is_link_row, components)
     return are_components(components)
 
@@ -50,6 +54,7 @@ def _is_link_button(button: Mapping[str, object]) -> bool:
 
 
 def shorten_components(value: object, limit: int | None = None) -> object:
+    """Return a copy in which overlong labels and texts are truncated. `limit` applies if `value` is itself a string."""
     if isinstance(value, list):
         return [shorten_components(item) for item in value]
     if isinstance(value, dict):

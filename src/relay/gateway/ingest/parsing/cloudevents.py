@@ -45,10 +45,13 @@ _UNSUPPORTED_FORMAT = (
 )
 
 _MAX_INVALID_MEMBERS = 100_000
-"""How many invalid members are remembered, in case later duplicates replace them."""
+"""The most invalid members of a huge JSON object to keep before giving up on the rest.
+
+An invalid member is not rejected at once, because a later member with the same name would replace it.
+"""
 
 _OBJECT = re.compile(rb"\s*\{")
-_URIS = frozenset({"source", "dataschema"})
+_URI_ATTRIBUTES = frozenset({"source", "dataschema"})
 _USED_MEMBERS = cloudevents.STRING_ATTRIBUTES | {"data", "data_base64"}
 _Int32 = Annotated[int, msgspec.Meta(ge=-(2**31), lt=2**31)]
 
@@ -104,7 +107,8 @@ def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedC
 
 
 def _read_headers(headers: Headers) -> ParsedCloudEvent:
-    # This pseudo-header is empty, or has the name of a repeated `ce-` header.
+    """Parse an event in binary mode, whose attributes are the `ce-` headers."""
+    # Relay adds the pseudo-header `CLOUDEVENT` to a request with `ce-` headers. It is empty, or names a repeated one.
     if duplicate := headers[CLOUDEVENT].decode("latin-1"):
         raise _malformed(f"the {duplicate[:64]} header appears more than once")
     forwarded: list[tuple[str, str]] = []
@@ -115,8 +119,9 @@ def _read_headers(headers: Headers) -> ParsedCloudEvent:
             continue
         name = header[len(CLOUDEVENT_PREFIX) :].decode("latin-1")
         size += len(header) + len(value)
-        attributes[name], text = _decode_header(name, value)
-        forwarded.append((f"ce-{name}", text))
+        decoded, original = _decode_header(name, value)
+        attributes[name] = decoded
+        forwarded.append((f"ce-{name}", original))
     if size > MAX_HEADER_BYTES:
         raise _malformed(f"the ce- headers can total at most {MAX_HEADER_BYTES} bytes")
     if "datacontenttype" in attributes:
@@ -134,7 +139,7 @@ def _decode_header(name: str, value: bytes) -> tuple[str, str]:
         decoded = cloudevents.decode_header(text)
     except InvalidCloudEvent as error:
         raise _malformed(f"ce-{name[:64]} {error}") from None
-    if name in _URIS and not cloudevents.is_uri_reference(decoded):
+    if name in _URI_ATTRIBUTES and not cloudevents.is_uri_reference(decoded):
         # Some libraries do not encode attributes, so the percent escapes belong to the URI itself.
         return text, text
     return decoded, text
@@ -163,8 +168,10 @@ def read_structured_event(body: bytes) -> CloudEvent:
 def _read_members(body: bytes) -> dict[str, msgspec.Raw]:
     """Return the members of an event's JSON object, undecoded.
 
-    A huge object is read in batches to save memory. Its valid extension attributes are then checked and dropped.
+    A huge object is read in batches to save memory. Its extension (custom) attributes are then checked, and the valid
+    ones are dropped. Invalid ones are kept, so that the caller rejects them.
     """
+    # For any JSON other than an object, `_decode_object` raises the error that the caller expects.
     container = open_container(body) if _OBJECT.match(body) else _decode_object(body)
     if isinstance(container, dict):
         return container
@@ -175,7 +182,7 @@ def _read_members(body: bytes) -> dict[str, msgspec.Raw]:
             if name in _USED_MEMBERS or not _is_valid_extension(name, member):
                 members[name] = member
             else:
-                members.pop(name, None)
+                members.pop(name, None)  # It replaces any earlier, invalid member with this name.
         if len(members) > _MAX_INVALID_MEMBERS:
             break
     return members
