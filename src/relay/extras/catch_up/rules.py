@@ -82,7 +82,8 @@ class Selection(Struct, frozen=True):
 def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) -> list[MissedEvent]:
     """Return a webhook's missed events, given its attempts from newest to oldest.
 
-    The original attempt must be in the period. Otherwise each failed redelivery would keep its event in it forever.
+    The original attempt must be at or after `selection.since`. If redeliveries counted, an event that keeps failing
+    would be selected forever.
     """
     by_guid: defaultdict[str, list[Attempt]] = defaultdict(list)
     for attempt in attempts:
@@ -129,4 +130,6 @@ def points_to(hook_url: str, ingest_url: str) -> bool:
     Only the ingest paths are compared, because the host and prefix depend on how a client reaches Relay.
     """
     path = INGEST_PATH + ingest_url.rpartition(INGEST_PATH)[2]
-    return hook_url.partition("#")[0].partition("?")[0].removesuffix("/").endswith(path)
+    without_fragment = hook_url.partition("#")[0]
+    without_query = without_fragment.partition("?")[0]
+    return without_query.removesuffix("/").endswith(path)

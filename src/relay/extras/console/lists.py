@@ -24,6 +24,7 @@ MAX_CURSORS = 20
 """Maximum number of cursors in a URL, which limits its length."""
 
 _MAX_CHARACTERS = 300
+
 FROM = "from"
 """The query parameter for page cursors. It appears once per visited page, and is the only parameter that may repeat."""
 
@@ -88,7 +89,10 @@ class ListRequest:
         return parse_filter(model, {**self.filter, "cursor": cursor, **fixed})
 
     def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
-        """Return the URL of a page of this list, or of another path with the same filter."""
+        """Return the URL of a page of this list, or of another path with the same filter.
+
+        `change` sets query parameters. An empty value removes one.
+        """
         fields = [(name, text) for name, text in {**self.given, **change}.items() if text]
         fields += [(FROM, cursor) for cursor in cursors[-MAX_CURSORS:]]
         path = path or self.path
@@ -102,7 +106,7 @@ class ListRequest:
         )
 
     def scan_links(self, next_cursor: str | None, found: int, size: int) -> PageLinks:
-        """Return the links of a list whose pages can end early, with `found` rows instead of `size`."""
+        """Return the links for a search, which can stop after `found` rows, before its page has `size` rows."""
         links = self.links(next_cursor)
         if next_cursor is None or found >= size:
             return links
@@ -146,7 +150,7 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Col
 
     Re-raise `rejection` if the user's input did not cause it. `nested` lists JSON Pointer prefixes, such as `/retry/`,
     to remove so that the members of a nested object match their form fields. `/login/username` matches
-    `login_username`.
+    `login_username` without such a prefix.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:

@@ -22,6 +22,6 @@ def write_atomically(path: Path, text: str, *, replace: bool = False) -> None:
         if replace:
             temporary.replace(path)
         else:
-            os.link(temporary, path)
+            os.link(temporary, path)  # Unlike a rename, a hard link fails if the path exists.
     finally:
         temporary.unlink(missing_ok=True)

@@ -35,7 +35,7 @@ def html(template: str, settings: PortalSettings | None, status: int = 200, /, *
 def shell(
     base: str, settings: PortalSettings | None, status: int = 200, error: str = "", without: Sequence[str] = ()
 ) -> Response:
-    """Render the document into which the script loads pages.
+    """Render the shell: the outer HTML document, into which the portal's JavaScript loads each page.
 
     `base` is the path of the organization's portal. `without` names the parts that the host page has turned off.
     """
@@ -43,7 +43,10 @@ def shell(
 
 
 def security_headers(settings: PortalSettings | None) -> dict[str, str]:
-    """Return headers that allow only the portal's own assets, the logo, and the frames of the organization's sites."""
+    """Return headers that let a page load only the portal's assets and the logo.
+
+    Only the organization's own sites may show the page in a frame.
+    """
     settings = settings or PortalSettings()
     images = f"'self' {settings.logo_source or ''}".strip()
     ancestors = " ".join(settings.frame_ancestors) or "'none'"

@@ -1,7 +1,8 @@
 """Wrap page handlers with authentication, form parsing and error pages.
 
 A handler runs only for a token of one of the organization's customers. The token is never sent automatically, so forms
-need no CSRF protection.
+need no CSRF protection. A GET without a token returns the shell, an outer document whose JavaScript then loads the page
+with the token.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ PAGE_SIZE = 25
 
 _MAX_FIELDS = 50
 _OPTIONAL_PARTS = ("header", "background", "font")
-_CHANGE = Permission(Scope.ADMIN, portal=True)
+_CHANGE_PERMISSION = Permission(Scope.ADMIN, portal=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +50,7 @@ class Visit:
     client: Client
     form: Mapping[str, str]
     picker_notes: dict[str, str] = field(default_factory=dict)
-    """A hint for each kind of picker that has too many choices to offer them all."""
+    """A hint for each picker (a form's list of choices) that has too many choices to offer them all."""
 
     @property
     def base(self) -> str:
@@ -117,8 +118,9 @@ def page(method: str, path: str, handler: Callable[[Visit], Awaitable[Response]]
             client = await portal_client(request.app.state.deps, organization, token)
             mark_authenticated(request.scope)
             if is_form or method == "POST":
-                require_permission(client.caller, _CHANGE)
-            return await handler(Visit(request, settings, client, await read_form(request) if method == "POST" else {}))
+                require_permission(client.caller, _CHANGE_PERMISSION)
+            form = await read_form(request) if method == "POST" else {}
+            return await handler(Visit(request, settings, client, form))
         except ProblemError as rejection:
             problem = rejection.problem
         except Disconnected:

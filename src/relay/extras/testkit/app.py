@@ -112,15 +112,16 @@ class ReceiverApp:
         segments = request.segments
         try:
             options = request.options()
-            document = self._control.respond(ControlRequest(request.method, segments, options, request.body))
-            document = document or self._chats.handle_control(request.method, segments, options)
+            control_reply = self._control.respond(ControlRequest(request.method, segments, options, request.body))
+            control_reply = control_reply or self._chats.handle_control(request.method, segments, options)
         except InvalidOption as error:
             await send_response(problem(400, "bad_option", str(error)), send)
             return
-        if isinstance(document, StreamedJson):
-            await _send_document(document, send)
+        if isinstance(control_reply, StreamedJson):
+            await _send_document(control_reply, send)
             return
-        reply: Reply | None = document or self._handle_chat_message(request, segments, options)
+        # Each handler returns None for a path that is not its own.
+        reply: Reply | None = control_reply or self._handle_chat_message(request, segments, options)
         reply = reply or self._handle_delivery(request, segments, options)
         if reply is None:
             reply = problem(404, "no_such_mode", "Unknown mode. GET / lists the modes.")
@@ -137,7 +138,7 @@ class ReceiverApp:
         reply = self._chats.handle_message(request.method, segments, options, request.body)
         if reply is not None:
             redacted = replace(request, path=redact_path(request.path))
-            self._record(redacted, options, self._clock(), reply.status, None)
+            self._record(redacted, options, self._clock(), reply.status, failure=None)
         return reply
 
     def _handle_delivery(
@@ -150,15 +151,14 @@ class ReceiverApp:
         mode, rest = segments[0], segments[1:]
 
         def verify_request() -> VerificationFailure | None:
+            """Check the signature if the mode asks for it, and keep the result for the log."""
             nonlocal failure
             failure = verify(headers, request.body, self.keyring.secrets_for("/".join(rest)), now=now)
             return failure
 
         try:
-            reply = plan_reply(
-                mode,
-                ModeRequest(request.path, rest, options, headers, self._count_request(request.path), verify_request),
-            )
+            count = self._count_request(request.path)
+            reply = plan_reply(mode, ModeRequest(request.path, rest, options, headers, count, verify_request))
         except InvalidOption as error:
             reply = problem(400, "bad_option", str(error))
         if reply is not None:
@@ -166,6 +166,7 @@ class ReceiverApp:
         return reply
 
     def _count_request(self, path: str) -> int:
+        """Return the number of requests to the path, including this one. Keep at most `MAX_COUNTED_PATHS` paths."""
         count = self._request_counts.get(path, 0) + 1
         self._request_counts[path] = count
         if len(self._request_counts) > MAX_COUNTED_PATHS:

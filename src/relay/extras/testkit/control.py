@@ -25,10 +25,11 @@ from relay.extras.testkit.modes import MODES, HeaderLines, InvalidOption, PlainR
 CHUNK_SIZE = 50
 """The number of arrivals to render before yielding to the event loop."""
 
+_COUNTS_PER_CHUNK = 10 * CHUNK_SIZE
 _NUMBER = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
 _MIN_TIMESTAMP = 1e9
 _MIN_TIMESTAMP_MS = 1e12
-_BYTES: HeaderLines = (
+_BINARY_HEADERS: HeaderLines = (
     (b"content-type", b"application/octet-stream"),
     (b"x-content-type-options", b"nosniff"),
 )
@@ -104,7 +105,8 @@ class ControlRoutes:
 
     def _received(self, query: Mapping[str, str]) -> StreamedJson:
         limit, with_headers = _output_options(query)
-        arrivals = list(islice(filter(_filter(query), self._log.kept()), limit))
+        matching = filter(_arrival_filter(query), self._log.kept())
+        arrivals = list(islice(matching, limit))
         summary = {
             "total": self._log.total,
             "dropped": self._log.dropped,
@@ -132,7 +134,7 @@ class ControlRoutes:
             return problem(404, "not_found", "No request with this delivery id is recorded.")
         if arrival.body is None:
             return problem(404, "body_not_kept", "The body was not kept. Add ?body=1 to the endpoint's URL.")
-        return PlainResponse(200, _BYTES, arrival.body)
+        return PlainResponse(200, _BINARY_HEADERS, arrival.body)
 
     def _clear(self) -> PlainResponse:
         self._log.clear()
@@ -146,6 +148,7 @@ class ControlRoutes:
         return _change_keyring(lambda: self._keyring.add(Secret(text), name))
 
     def _remove_secrets(self, name: str) -> PlainResponse:
+        # A path without a name has `DEFAULT_NAME`, and removes all secrets.
         return _change_keyring(lambda: self._keyring.forget(None if name == DEFAULT_NAME else name))
 
 
@@ -175,25 +178,39 @@ def _received_chunks(
     summary: Mapping[str, object], arrivals: Sequence[Arrival], counts: Mapping[str, int], *, with_headers: bool
 ) -> Iterator[bytes]:
     """Yield the JSON of `/received`, `CHUNK_SIZE` arrivals at a time."""
-    yield msgspec.json.encode(summary)[:-1] + b',"data":['
+    yield _open_object(summary) + b',"data":['
     for start in range(0, len(arrivals), CHUNK_SIZE):
         rendered = [_render(arrival, with_headers=with_headers) for arrival in arrivals[start : start + CHUNK_SIZE]]
-        yield (b"," if start else b"") + msgspec.json.encode(rendered)[1:-1]
-    yield from _count_chunks(None, counts)
-
-
-def _count_chunks(summary: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
-    """Yield the end of a JSON document in chunks: a `counts` field and the closing brace.
-
-    If `summary` is given, first yield the start of a document with those fields. Otherwise, the output continues the
-    document that `_received_chunks` began.
-    """
-    yield (b"]" if summary is None else msgspec.json.encode(summary)[:-1]) + b',"counts":{'
-    remaining, separator = iter(counts.items()), b""
-    while chunk := dict(islice(remaining, 10 * CHUNK_SIZE)):
-        yield separator + msgspec.json.encode(chunk)[1:-1]
-        separator = b","
+        separator = b"," if start else b""
+        yield separator + _without_brackets(rendered)
+    yield b'],"counts":{'
+    yield from _count_members(counts)
     yield b"}}"
+
+
+def _count_chunks(summary: Mapping[str, object], counts: Mapping[str, int]) -> Iterator[bytes]:
+    """Yield the JSON of `/received/counts` in chunks."""
+    yield _open_object(summary) + b',"counts":{'
+    yield from _count_members(counts)
+    yield b"}}"
+
+
+def _count_members(counts: Mapping[str, int]) -> Iterator[bytes]:
+    """Yield the members of the `counts` object in chunks, without its braces."""
+    remaining, separator = iter(counts.items()), b""
+    while chunk := dict(islice(remaining, _COUNTS_PER_CHUNK)):
+        yield separator + _without_brackets(chunk)
+        separator = b","
+
+
+def _open_object(members: Mapping[str, object]) -> bytes:
+    """Encode a JSON object without its closing brace, so that more members can follow."""
+    return msgspec.json.encode(members)[:-1]
+
+
+def _without_brackets(container: object) -> bytes:
+    """Encode a JSON array or object without its outer brackets or braces."""
+    return msgspec.json.encode(container)[1:-1]
 
 
 def _render(arrival: Arrival, *, with_headers: bool) -> dict[str, object]:
@@ -237,7 +254,7 @@ def _output_options(query: Mapping[str, str]) -> tuple[int | None, bool]:
     return None if limit is None else int(limit), headers
 
 
-def _filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
+def _arrival_filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
     is_since = _since(query.get("since", "0"))
     path, delivery_id = query.get("path"), query.get("delivery_id")
     return lambda arrival: (

@@ -43,7 +43,8 @@ class Histogram:
     """A histogram of durations."""
 
     def __init__(self) -> None:
-        self._counts = array("q", bytes(8 * (_index(HIGHEST) + 1)))
+        buckets = _index(HIGHEST) + 1
+        self._counts = array("q", bytes(8 * buckets))  # One zeroed 8-byte counter per bucket.
         self.total = 0
 
     @classmethod
@@ -55,7 +56,8 @@ class Histogram:
 
     def record(self, seconds: float) -> None:
         """Record a duration, rounded to microseconds and capped at one hour."""
-        self._counts[_index(min(max(round(seconds / UNIT_SECONDS), 0), HIGHEST))] += 1
+        microseconds = min(max(round(seconds / UNIT_SECONDS), 0), HIGHEST)
+        self._counts[_index(microseconds)] += 1
         self.total += 1
 
     def nonzero_counts(self) -> Iterator[tuple[int, int]]:

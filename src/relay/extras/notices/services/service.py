@@ -59,6 +59,7 @@ _CHECK_IT_APPEARED = (
     "nothing until the endpoint has a transformation."
 )
 
+# The kinds of problem that a new recipient may not hear about, each with its remedy. See `_list_not_covered`.
 _INSTALLATION = (
     "The disk, the backups and the database. Those notices go to the operator's tenant, so also add it with an "
     "operator key, without choosing a tenant."
@@ -88,8 +89,9 @@ class _Subscribed(NamedTuple):
 @query()
 async def read_notices(ctx: Context, origin: str) -> NoticesShown:
     """List the recipients and settings of notices. `origin` is the address at which the caller reached Relay."""
-    recipients = await _show(ctx, await _statuses(ctx))
+    recipients = await _all_recipients(ctx)
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
+    # Only a customer has a parent, and a customer's notices have no links.
     base_url = None if config.parent else (await ctx.deps.store(NoticeSetup).settings()).base_url
     warnings = [] if any(recipient.state == "active" for recipient in recipients) else [_NOBODY]
     if base_url and is_for_other_machines(origin) and not is_for_other_machines(base_url):
@@ -119,15 +121,15 @@ async def add_recipient(ctx: Context, new: RecipientNew) -> RecipientAdded:
         tenants.require_changeable(ctx, ["notify_after_seconds"])
     if "://" in new.target:
         endpoint_id, secret, warnings = await _subscribe(ctx, new)
-        address = ids.write(ids.ENDPOINT, endpoint_id)
+        recipient_id = ids.write(ids.ENDPOINT, endpoint_id)
     else:
-        address, secret, warnings = await _add_address(ctx, new), None, []
+        recipient_id, secret, warnings = await _add_address(ctx, new), None, []
     if new.notify_after_seconds is not None:
         change = parse_body(TenantChange, {"notify_after_seconds": new.notify_after_seconds})
         await tenants.change_tenant(ctx.client, ctx.tenant, change)
-    added = await _find(ctx, address)
-    gaps = await _list_gaps(ctx, added, await _show(ctx, await _statuses(ctx)))
-    return RecipientAdded(**dict(added), secret=secret, not_covered=gaps, warnings=warnings)
+    added = await _find(ctx, recipient_id)
+    not_covered = await _list_not_covered(ctx, added, await _all_recipients(ctx))
+    return RecipientAdded(**dict(added), secret=secret, not_covered=not_covered, warnings=warnings)
 
 
 @command()
@@ -151,9 +153,10 @@ async def remove_recipient(ctx: Context, target: str) -> tuple[RecipientRemoved,
 @command()
 async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
     """Ask the dispatchers to send a test to each selected recipient that is active."""
-    selected = await _show(ctx, await _statuses(ctx)) if test.target is None else [await _find(ctx, test.target)]
+    selected = await _all_recipients(ctx) if test.target is None else [await _find(ctx, test.target)]
     await ctx.use_quota(PortalQuota.TEST_EVENTS)
-    await ctx.deps.store(AuditLog).record_notice_test(ctx.author, ctx.tenant)  # First, so that none is sent unrecorded.
+    # Write the audit entry first, so that no test is sent without one.
+    await ctx.deps.store(AuditLog).record_notice_test(ctx.author, ctx.tenant)
     for recipient in selected:
         if recipient.state == "active" and await ctx.deps.store(NoticeSetup).request_test(ctx.tenant, recipient.id):
             recipient.last_result, recipient.detail, recipient.last_response = "pending", _NOT_SENT_YET, None
@@ -164,10 +167,13 @@ async def send_test_notice(ctx: Context, test: NoticeTest) -> NoticeTested:
 
 async def _delay(ctx: Context, config: TenantConfig) -> int:
     """Return the seconds that a problem must last before a notice. A customer falls back to its organization's."""
-    if config.notify_after_seconds or config.parent is None:
-        return config.notify_after_seconds or TEAM_NOTIFY_AFTER_SECONDS
+    if config.notify_after_seconds:
+        return config.notify_after_seconds
+    if config.parent is None:
+        return TEAM_NOTIFY_AFTER_SECONDS
     organization = await ctx.tenants.get(config.parent)
-    return (organization.config.notify_after_seconds if organization else None) or DEFAULT_NOTIFY_AFTER_SECONDS
+    inherited = organization.config.notify_after_seconds if organization else None
+    return inherited or DEFAULT_NOTIFY_AFTER_SECONDS
 
 
 async def _add_address(ctx: Context, new: RecipientNew) -> str:
@@ -222,7 +228,8 @@ async def _reuse(ctx: Context, endpoint: Endpoint, secret: SecretStr | None) -> 
     is_dedicated = types == (NOTICE_TYPE,)
     if secret is not None:
         stored = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
-        if not (isinstance(stored, Destination) and stored.secret.expose() == secret.get_secret_value()):
+        has_same_secret = isinstance(stored, Destination) and stored.secret.expose() == secret.get_secret_value()
+        if not has_same_secret:
             if not is_dedicated:
                 detail = (
                     f"The endpoint {endpoint.config.name} has this URL and another secret. Rotate its secret first."
@@ -236,12 +243,14 @@ async def _reuse(ctx: Context, endpoint: Endpoint, secret: SecretStr | None) -> 
 
 
 async def _set_types(ctx: Context, endpoint: Endpoint, types: list[str]) -> list[str]:
-    change, revisions = parse_body(EndpointChange, {"event_types": types}), frozenset({endpoint.revision})
-    return (await endpoints.change_endpoint(ctx.client, endpoint.id, change, revisions)).value.warnings
+    """Replace an endpoint's event types and return the warnings. Fail if the endpoint changed since it was read."""
+    change = parse_body(EndpointChange, {"event_types": types})
+    changed = await endpoints.change_endpoint(ctx.client, endpoint.id, change, frozenset({endpoint.revision}))
+    return changed.value.warnings
 
 
 def _read_url(ctx: Context, text: str) -> tuple[str, str | None]:
-    """Return a URL as an endpoint stores it, and the token if the text is a chat's own webhook URL."""
+    """Return the URL as an endpoint stores it. If it is a chat's webhook URL, split off its token and return it too."""
     webhooks = filter(None, (chat.split_webhook_url(text) for chat in CHAT_TRANSPORTS.values()))
     url, token = next(webhooks, None) or (text, None)
     return validate_url(ctx, transport_for_url(url), url).url, token
@@ -251,15 +260,22 @@ async def _statuses(ctx: Context) -> list[RecipientStatus]:
     return await ctx.deps.store(NoticeSetup).recipients(ctx.tenant, MAX_LISTED)
 
 
+async def _all_recipients(ctx: Context) -> list[NoticeRecipient]:
+    return await _to_recipients(ctx, await _statuses(ctx))
+
+
 async def _find(ctx: Context, target: str) -> NoticeRecipient:
     """Return the recipient with this address, ID, name or URL. Raise `ProblemError` (`not_found`) if there is none."""
-    mailbox, at, domain = target.partition("@")
-    wanted = _read_url(ctx, target)[0] if "://" in target else mailbox + at + domain.lower()
+    if "://" in target:
+        wanted, _ = _read_url(ctx, target)
+    else:  # Email addresses are stored with a lowercase domain. An ID or a name stays as it is.
+        mailbox, at, domain = target.partition("@")
+        wanted = mailbox + at + domain.lower()
     statuses = await _statuses(ctx)
     subscribed = await ctx.endpoints.get_many(ctx.tenant, _endpoint_ids(statuses))
     named_ids = {endpoint.id for endpoint in subscribed if wanted in (endpoint.config.name, endpoint.config.url)}
     matching = [status for status in statuses if status.address == wanted or status.endpoint_id in named_ids]
-    recipients = await _show(ctx, matching)
+    recipients = await _to_recipients(ctx, matching)
     if not recipients:
         raise reject(ErrorCode.NOT_FOUND, "No recipient of notices has this address, ID, name or URL.")
     if len(recipients) > 1:
@@ -271,12 +287,13 @@ def _endpoint_ids(statuses: Sequence[RecipientStatus]) -> list[UUID]:
     return [status.endpoint_id for status in statuses if status.endpoint_id]
 
 
-async def _show(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[NoticeRecipient]:
+async def _to_recipients(ctx: Context, statuses: Sequence[RecipientStatus]) -> list[NoticeRecipient]:
+    """Build the API's recipients from the stored statuses. Skip an endpoint that was deleted in the meantime."""
     settings = await ctx.deps.store(NoticeSetup).settings()
     by_id = {endpoint.id: endpoint for endpoint in await endpoints.get_endpoints(ctx.client, _endpoint_ids(statuses))}
     recipients = []
     for status in statuses:
-        endpoint = by_id.get(status.address)
+        endpoint = by_id.get(status.address)  # An endpoint's `address` is its ID.
         was_deleted = status.endpoint_id is not None and endpoint is None
         if not was_deleted:
             recipients.append(await _recipient(ctx, status, endpoint, has_mail_server=settings.may_send_email))
@@ -310,6 +327,7 @@ async def _recipient(
 
 
 async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) -> _Outcome:
+    """Return the result of the latest notice. An email's is in `status`, and an endpoint's is in its receipt."""
     if status.last_error:
         # The error may name the installation's mail server, which a customer should not see.
         return _Outcome("failed", status.last_error if ctx.customer_access is None else "The notice could not be sent.")
@@ -328,7 +346,7 @@ async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) 
             raise
         return _Outcome(None)  # The event has expired.
     is_delivered = any(delivery.state == "delivered" for delivery in receipt.deliveries)
-    # A chat's own transport recognizes a refusal in the body.
+    # A chat's transport detects an error in the response body. For any other endpoint, a 2xx may hide one.
     advice = _CHECK_IT_APPEARED if is_delivered and not is_chat else None
     to_recipient = next((delivery for delivery in receipt.deliveries if delivery.endpoint_id == status.address), None)
     response = None if to_recipient is None else await _last_response(ctx, UUID(to_recipient.id), advice)
@@ -341,21 +359,23 @@ async def _last_result(ctx: Context, status: RecipientStatus, *, is_chat: bool) 
 async def _last_response(ctx: Context, delivery_id: UUID, advice: str | None) -> NoticeResponse | None:
     delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
     attempts = [] if delivery is None else await ctx.deps.receipts.attempts(delivery, 1)
-    if not attempts or (last := attempts[0]).status_code is None:
+    if not attempts:
+        return None
+    last = attempts[0]
+    if last.status_code is None:
         return None
     snippet = last.snippet and mask_echoes(last.snippet, last.display_url or "")
     return NoticeResponse(status_code=last.status_code, snippet=snippet, advice=advice)
 
 
-async def _list_gaps(ctx: Context, added: NoticeRecipient, recipients: Sequence[NoticeRecipient]) -> list[str]:
+async def _list_not_covered(ctx: Context, added: NoticeRecipient, recipients: Sequence[NoticeRecipient]) -> list[str]:
     """Explain which problems a new recipient will not hear about."""
     is_alone = not any(other.state == "active" and other.id != added.id for other in recipients)
     itself = [_ITSELF] if added.endpoint_id and is_alone else []
     config = (await tenants.find_tenant(ctx, ctx.tenant)).config
-    if config.parent is not None:  # The installation is not a customer's business.
+    if config.parent is not None:  # A customer is not told about the installation or other tenants.
         return itself
-    elsewhere = (
-        _OTHER_TENANTS if await ctx.deps.store(NoticeSetup).hears_about_installation(ctx.tenant) else _INSTALLATION
-    )
+    hears_about_installation = await ctx.deps.store(NoticeSetup).hears_about_installation(ctx.tenant)
+    elsewhere = _OTHER_TENANTS if hears_about_installation else _INSTALLATION
     customers = [_CUSTOMERS] if config.kind is TenantKind.ORGANIZATION else []
     return [elsewhere, *customers, *itself, _OUTAGE]

@@ -29,15 +29,13 @@ from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
 from relay.web.responses import HttpResponse
 
-"""The paths of a product that only hosted Svix has. They are served so that the SDKs get a clear error."""
-
 logger = logging.getLogger(__name__)
 
 _AUTHENTICATION_HEADERS = (AUTHORIZATION, TENANT, *origin.HEADERS)
 _COMMON_HEADERS = ((b"access-control-allow-origin", b"*"), (b"cache-control", b"no-store"))
 """Any site may call the API, because it does not use cookies. Some responses contain secrets."""
 _UNAUTHENTICATED = Caller("", "", "", frozenset())
-"""The caller of public operations. It has no scopes."""
+"""The caller of public operations. It has no identity and no scopes."""
 _NOT_AN_ORGANIZATION = (
     "This API needs an organization's key. Create an organization with `relay admin tenants create`, then create a "
     "key in it."
@@ -88,6 +86,7 @@ class SvixApi:
         if caller is not _UNAUTHENTICATED:
             mark_authenticated(scope)
         request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
+        # A route that ingests events applies the idempotency key itself.
         if method == "POST" and not route.ingests and headers.get(idempotency.HEADER):
             return await idempotency.run_once(route.handler, request)
         return await route.handler(request)
@@ -97,7 +96,9 @@ class SvixApi:
             if match := route.pattern.fullmatch(path):
                 return route, match.groupdict()
         reject_hosted_only(path)
-        if allowed := ", ".join(sorted({route.method for route in ROUTES if route.pattern.fullmatch(path)})):
+        methods = {route.method for route in ROUTES if route.pattern.fullmatch(path)}
+        if methods:
+            allowed = ", ".join(sorted(methods))
             raise error(405, f"Allowed methods: {allowed}.", "method_not_allowed", ((b"allow", allowed.encode()),))
         raise error(404, "No such path exists.")
 

@@ -5,7 +5,10 @@ Relay validate an item before they write it. Only `Copies._send` knows the diffe
 
 An original is an item in Svix, and its copy is the item in Relay with the same key (id or name). Relay keeps a record
 for each imported copy, with facts such as when an import last wrote it. A later change is a user's edit. An edited copy
-is protected: the import replaces it only with `--overwrite`. A write with `own` counts as the import's, not as an edit.
+is protected: the import replaces it only with `--overwrite`.
+
+Relay serves the records, and the import's own writes, below `/import`. A request with the query parameter `own` counts
+as the import's write, not as an edit.
 """
 
 from __future__ import annotations
@@ -25,27 +28,29 @@ class Options:
 
     dry_run: bool = False
     overwrite: bool = False
-    only_source: bool = False
+    only_source: bool = False  # Assume that every imported application came from this Svix organization.
 
 
 @dataclass
 class Copies:
-    """The items at one path, by id or name: Svix's `originals`, Relay's `items`, and the imported ones' `records`."""
+    """The items at one API path, in Svix and in Relay. An item's key is its id or name."""
 
-    target: SvixClient
+    target: SvixClient  # A client for Relay's Svix-compatible API.
     options: Options
     kind: Kind
     path: str
-    originals: dict[str, Json]
+    originals: dict[str, Json]  # The items in Svix.
     limit: int | None = None  # The most items that Relay allows at this path.
-    items: dict[str, Json] = field(default_factory=dict)
-    records: dict[str, Json] = field(default_factory=dict)
-    created: set[str] = field(default_factory=set)
-    unedited: set[str] = field(default_factory=set)  # Changed in Relay, but in nothing that the import replaces.
+    items: dict[str, Json] = field(default_factory=dict)  # The items in Relay, as first read.
+    records: dict[str, Json] = field(default_factory=dict)  # The record of each imported item.
+    created: set[str] = field(default_factory=set)  # The copies that this run has created.
+    # The copies that a user changed only in fields that the import leaves alone. They need no protection.
+    unedited: set[str] = field(default_factory=set)
     _leftovers: Collection[str] = ()  # The copies whose originals were deleted.
     _taken_uids: set[str] = field(default_factory=set)  # Needed by an original, but held by an unrelated item.
 
     def load(self, key: str = "id", **query: str) -> None:
+        """Read Relay's items and their records. `key` names the field that identifies an item."""
         self.items = self.target.by_key(key, self.path, **query)
         records = self.target.by_key("id", f"/import{self.path}")
         self.records = {copy_key: record for copy_key, record in records.items() if copy_key in self.items}
@@ -56,8 +61,8 @@ class Copies:
     def release_uids(self, own: Collection[str]) -> None:
         """Clear the uid of each copy whose uid now belongs to another item in Svix.
 
-        Only the copies in `own`, which came from this Svix organization, are changed. That includes a copy that will be
-        skipped, which would otherwise get the other item's messages.
+        `own` has the keys of the copies that came from this Svix organization, and only those are changed. Even a copy
+        that the import will skip loses its uid, because it would otherwise get the other item's messages.
         """
         owners = {original["uid"]: key for key, original in self.originals.items() if original.get("uid")}
         for key, copy in self.items.items():
@@ -73,7 +78,7 @@ class Copies:
         """Record which endpoints were deleted in Svix. While disabled, they do not count toward the limit."""
         self._leftovers = keys
         for key in self.records:
-            self.record(key, {"leftover": key in keys or None})
+            self.record(key, {"leftover": True if key in keys else None})
 
     def check(self, wanted: Json) -> Json:
         """Raise `Rejected` if Relay would not store the item. Return its normalized fields."""
@@ -100,7 +105,8 @@ class Copies:
             )
 
     def create(self, key: str, wanted: Json) -> None:
-        if self.limit is not None and len(self.items) + len(self.created) - len(self._leftovers) >= self.limit:
+        count = len(self.items) + len(self.created) - len(self._leftovers)
+        if self.limit is not None and count >= self.limit:
             raise Rejected(f"Relay allows at most {self.limit:,} items at {self.path}. Remove one first.")
         body = wanted if self.kind == "event_types" else {**wanted, "importedId": key}
         self.check(body)
@@ -110,14 +116,15 @@ class Copies:
 
     def write(self, key: str, method: str, path: str, body: Json) -> None:
         """Change a copy. Unless it has edits to keep, the same request records the result as the import's own."""
-        self._send(method, f"/import{path}", body, own=key in self.records and not self.is_protected(key))
+        is_own_write = key in self.records and not self.is_protected(key)
+        self._send(method, f"/import{path}", body, own=is_own_write)
 
     def stop(self, key: str, *, disable: bool) -> None:
         """Pause or disable an endpoint."""
         self.write(key, "POST", f"{self.path_of(key)}/stop", {"disable": disable})
 
     def finish(self, key: str, **facts: object) -> None:
-        """Record these facts about a copy, and give it the original's creation time."""
+        """Record these facts about a copy. If it is newer than its original, give it the original's creation time."""
         created_at = self.originals.get(key, {}).get("createdAt")
         if key in self.created or fields.is_later(self.items.get(key, {}).get("createdAt"), created_at):
             facts["createdAt"] = created_at

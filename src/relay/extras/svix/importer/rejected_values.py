@@ -1,7 +1,9 @@
 """Leave out the values of an endpoint that Relay rejects, so that the rest can be imported.
 
-Each such value is a gap: a part that could not be copied, and that pauses the endpoint. `copy` is the endpoint that
-Relay already has, if any. `known_gaps` are the IDs of the gaps that earlier imports found.
+Each such value is a gap: a part of the endpoint that could not be copied. A new gap pauses the endpoint.
+
+The original is the endpoint in Svix. `copy` is the endpoint that Relay already has, if any. `wanted` has the fields
+that the import will write. `known_gaps` are the IDs of the gaps that earlier imports found.
 
 The URL and the filters cannot be left out. An endpoint needs a URL, and without a filter it would queue messages that
 it must never get. These fields get placeholders, which send nothing and match nothing.
@@ -20,7 +22,7 @@ from relay.extras.svix.rules.urls import split_url
 PLACEHOLDER_URL = "https://not-imported.invalid/"
 PLACEHOLDER_NAME = "not-imported"
 
-_OPTIONAL = "Enable the endpoint if it works without it."
+_OPTIONAL_REMEDY = "Enable the endpoint if it works without it."
 
 
 class RejectedValues:
@@ -33,17 +35,20 @@ class RejectedValues:
         self._copies = copies
         self._copy = copy
         self._known_gaps = known_gaps
-        self._url = ""
+        self._url = ""  # Every check needs a URL, so `why_rejected` sends this one with the values under test.
 
     def remove_from(self, wanted: Json, secret: str | None, headers: Json) -> None:
-        """Change `wanted` to fields that Relay accepts, and normalize its URL."""
+        """Remove the values that Relay rejects from `wanted`, in place, and normalize its URL.
+
+        The whole endpoint is checked first. Only if Relay rejects it is each part checked separately.
+        """
         self._url = wanted["url"]
         try:
             url = self._copies.check({**wanted, "secret": secret, "headers": headers})["url"]
         except Rejected:
             url = self._url = self._accepted_url()
             self._remove_fields(wanted)
-            self._find_headers(headers)
+            self._find_rejected_headers(headers)
             if reason := self.why_rejected({"secret": secret}):
                 self.fields.add("secret")
                 self._add_gap("secret", secret, "Give the receiver a new one, then enable the endpoint.", reason)
@@ -61,59 +66,64 @@ class RejectedValues:
         """Return the URL to store: the original's, or if Relay rejects that, the copy's or the placeholder.
 
         Raise `Rejected` if the copy has a real URL and the gap is new, because that URL must not get the new
-        credentials.
+        credentials. Also raise it if Relay rejects even the placeholder.
         """
         try:
             return str(self._copies.check({"url": self._url})["url"])
         except Rejected as rejection:
-            address, current = split_url(self._url)[0], str(self._copy.get("url", PLACEHOLDER_URL))
-            if current == PLACEHOLDER_URL:
+            address = split_url(self._url)[0]
+            fallback_url = str(self._copy.get("url", PLACEHOLDER_URL))
+            if fallback_url == PLACEHOLDER_URL:
                 try:
-                    self._copies.check({"url": current})
+                    self._copies.check({"url": fallback_url})
                 except Rejected:
                     raise rejection from None
-            elif _gap("URL", address) not in self._known_gaps:
+            elif _gap_id("URL", address) not in self._known_gaps:
                 raise
             self.fields.add("url")
             self._add_gap("URL", address, "Allow it and import again, or set another URL.", str(rejection))
-            return current
+            return fallback_url
 
     def _remove_fields(self, wanted: Json) -> None:
+        """Remove the rejected optional fields from `wanted`, and reduce each rejected filter to its accepted names."""
         for name in ("description", "metadata", "uid", "throttleRate"):
             if reason := self.why_rejected({name: wanted[name]}):
                 self.fields.add(name)
-                self._add_gap(name, None, _OPTIONAL, reason)
+                self._add_gap(name, None, _OPTIONAL_REMEDY, reason)
                 del wanted[name]
         for name in ("eventTypes", "channels"):
             if reason := self.why_rejected({name: wanted[name]}):
                 self.fields.add(name)
-                names, part = wanted.pop(name), f"full list of {name}"
+                names = wanted.pop(name)
+                part = f"full list of {name}"
                 self._add_gap(part, names, "Check Relay's list, then enable the endpoint.", reason)
-                # A user may have completed the list since an earlier import.
-                if _gap(part, names) not in self._known_gaps:
+                # For a known gap, leave Relay's list alone, because a user may have completed it.
+                if _gap_id(part, names) not in self._known_gaps:
                     wanted[name] = self._accepted_names(name, [], names) or [PLACEHOLDER_NAME]
 
     def _accepted_names(self, field: str, accepted: list[str], names: list[str]) -> list[str]:
-        """Return `accepted` and those of `names` that Relay accepts with them. Find the others by halving the list."""
+        """Return `accepted`, extended by each of `names` that Relay accepts. Bisect `names` to find rejected ones."""
         if not self.why_rejected({field: accepted + names}):
             return accepted + names
-        if not (half := len(names) // 2):
+        if len(names) <= 1:
             return accepted
-        return self._accepted_names(field, self._accepted_names(field, accepted, names[:half]), names[half:])
+        half = len(names) // 2
+        with_first_half = self._accepted_names(field, accepted, names[:half])
+        return self._accepted_names(field, with_first_half, names[half:])
 
-    def _find_headers(self, headers: Json) -> None:
+    def _find_rejected_headers(self, headers: Json) -> None:
         accepted: Json = {}
         for name, value in sorted(headers.items()):
             if reason := self.why_rejected({"headers": {**accepted, name: value}}):
                 self.headers.add(name.lower())
-                self._add_gap(f"header {name.lower()}", None, _OPTIONAL, reason)
+                self._add_gap(f"header {name.lower()}", None, _OPTIONAL_REMEDY, reason)
             else:
                 accepted[name] = value
 
     def _add_gap(self, part: str, value: object, remedy: str, reason: str) -> None:
         """Store a gap. If its `value` changes in Svix, it is a new gap, which pauses the endpoint again."""
-        self.gaps[_gap(part, value)] = f"Its {part} was not copied. {remedy} {reason}"
+        self.gaps[_gap_id(part, value)] = f"Its {part} was not copied. {remedy} {reason}"
 
 
-def _gap(part: str, value: object) -> str:
+def _gap_id(part: str, value: object) -> str:
     return digest(json.dumps([part, value]))

@@ -1,4 +1,8 @@
-"""List the customers with their health, and the endpoints of all customers. Open a customer's portal."""
+"""List the customers with their health, and the endpoints of all customers. Open a customer's portal.
+
+The pages use `visit.own_client`, which acts in the signed-in key's own tenant even while a customer is selected. For an
+operator, it acts in the selected tenant.
+"""
 
 from __future__ import annotations
 
@@ -31,14 +35,19 @@ FAILING_PREVIEW_SIZE = 25
 async def show_customers(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     """Show a page of customers. The first page starts with the failing ones. `errors` are those of a submitted form."""
     listing = ListRequest.read(PATH, visit.request.query_params, ("search",))
-    failing = customers = CustomerPage((), None)
+    failing = customers = CustomerPage((), None)  # Both stay empty unless they are loaded below.
     status = 422 if errors else 200
     try:
         customers = await list_customers(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
     except ProblemError as rejection:
-        status, errors = 400, {"": " ".join(filter_errors(rejection, ("search",)).values())}
-    if customers.data and not listing.given and not listing.cursors:
+        status = 400
+        messages = filter_errors(rejection, ("search",)).values()
+        errors = {"": " ".join(messages)}  # The empty key is for a general error.
+    is_unfiltered_first_page = not listing.given and not listing.cursors
+    if customers.data and is_unfiltered_first_page:
         failing = await list_failing_customers(visit.own_client, PageQuery(limit=FAILING_PREVIEW_SIZE))
+    # A customer that is in both lists appears once, among the failing ones.
+    rows_by_tenant = {customer.tenant: customer for customer in (*failing.data, *customers.data)}
     return visit.page(
         "customers/health.html",
         status=status,
@@ -46,7 +55,8 @@ async def show_customers(visit: PageVisit, errors: dict[str, str] | None = None)
         listing=listing,
         form=visit.form,
         errors=errors or {},
-        rows={customer.tenant: customer for customer in (*failing.data, *customers.data)}.values(),
+        rows=rows_by_tenant.values(),
+        # If all customers fit on this page, it already shows every failing one.
         more_failing=failing.next_cursor and customers.next_cursor,
         links=listing.links(customers.next_cursor),
     )

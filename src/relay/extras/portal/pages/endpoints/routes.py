@@ -33,8 +33,9 @@ from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
 from relay.wording.examples import OTHER_VERSION
 
-_RECENT = 10
+_RECENT_LIMIT = 10
 _AFTER_NEW_CHANNELS = ("added", "added_with_key", "destination_added", "channels_saved")
+"""The values of `?notice=` that follow a form with channels. The page then warns about channels that look wrong."""
 
 _STALE_FORM = (
     "Nothing was rotated, because this endpoint changed after you opened this page. "
@@ -58,32 +59,40 @@ async def show_list(visit: Visit) -> Response:
 
 
 async def show(visit: Visit, *, reveal: bool = False) -> Response:
+    """Show an endpoint's page, with its signing secret if `reveal` is true.
+
+    The query parameter `notice` names the action that redirected here, such as `rotated`.
+    """
     endpoint = await current_endpoint(visit)
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    notice = visit.query("notice")
     # Show a secret that was just created. The browser removes `notice` from the URL, so a reload hides it again.
-    reveal = reveal or visit.query("notice") in ("added", "rotated")
-    secret = (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret if reveal else None
-    recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
-    replays = await list_replays(visit.client, visit.path_id(ids.ENDPOINT), PageQuery(limit=_RECENT, cursor=None))
-    rows = log_rows((await list_receipts(visit.client, recent)).data, endpoint.id)
+    reveal = reveal or notice in ("added", "rotated")
+    secret = (await get_secret(visit.client, endpoint_id)).secret if reveal else None
+    receipt_query = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT_LIMIT})
+    replays = await list_replays(visit.client, endpoint_id, PageQuery(limit=_RECENT_LIMIT, cursor=None))
+    receipts = await list_receipts(visit.client, receipt_query)
+    rows = log_rows(receipts.data, endpoint.id)
     return visit.render(
         "endpoints/detail.html",
         endpoint=endpoint,
         rows=rows,
         previews=await payload_previews(visit, rows),
-        health=await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT)),
+        health=await get_endpoint_health(visit.client, endpoint_id),
         is_outage=endpoint.health == "failing" and await is_outage(visit.client, [endpoint]),
-        manual=await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT)),
-        was_resumed=visit.query("notice") == "resumed",
+        manual=await get_manual_disabling(visit.client, endpoint_id),  # Whether a user, not Relay, disabled it.
+        was_resumed=notice == "resumed",
         recoveries=await recent_recoveries(visit.client),
         running=[replay for replay in replays.data if replay.status == "running"],
+        # The (value, label) choices of a sample for the test event.
         examples=[(entry.type, entry.type) for entry in await current_event_types(visit) if entry.example is not None],
-        other_version=OTHER_VERSION,
+        other_version=OTHER_VERSION,  # A warning that the sample may have another payload version.
         filter_text=filter_text(endpoint),
-        channels=await _known_channels(visit) if visit.query("notice") in _AFTER_NEW_CHANNELS else None,
+        channels=await _known_channels(visit) if notice in _AFTER_NEW_CHANNELS else None,
         secret=secret,
-        until=overlap_end(endpoint, visit.client.deps.runtime.now()),
+        until=overlap_end(endpoint, visit.client.deps.runtime.now()),  # When the previous secret expires.
         driver=DRIVERS[endpoint.transport],
-        may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
+        may_transform=await may_transform(visit.client, endpoint_id),
         credentials=credential_fields.labeled_values(endpoint.model_dump()),
         has_vendors_secret=has_vendors_secret(endpoint),
         snippets=endpoint_snippets(endpoint),
@@ -92,12 +101,15 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
 
 async def _known_channels(visit: Visit) -> list[str] | None:
     """Return the channels of recent events and the default ones, or None if the customer has no events."""
-    if (recent := await recent_channels(visit.client)) is None:
+    recent = await recent_channels(visit.client)
+    if recent is None:
         return None
-    return sorted({*recent, *(await service.get_endpoint_defaults(visit.client)).get("channels", ())})
+    defaults = await service.get_endpoint_defaults(visit.client)
+    return sorted({*recent, *defaults.get("channels", ())})
 
 
 async def confirm(action: str, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+    """Ask the customer to confirm `action`, which is "rotate-secret" or "delete"."""
     current = await service.get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
     until = overlap_end(current.value, visit.client.deps.runtime.now())
     return visit.render(

@@ -19,25 +19,30 @@ from relay.services.replays.service import cancel_replay, create_replay, get_rep
 from relay.web.problems import ProblemError
 
 _DEFAULT_PERIOD = timedelta(days=7)
-_FAILURES = (LISTED, ReplayMode.FAILED)
-"""The modes that select failed events: `LISTED` without the discarded ones, and `FAILED` with them."""
+_FAILURE_MODES = (LISTED, ReplayMode.FAILED)
+"""The form's choices that select failed events. `LISTED` leaves out the discarded ones, and `FAILED` includes them."""
 
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+    """Show the form. A field's value comes from the submitted form, or else from the query, or else is the default."""
     period_start = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
+    period_start = period_start.replace("+00:00", ":00Z")  # Such as `2026-01-31T09:30:00Z`.
     # Failed events need no start time.
-    default_since = "" if visit.query("mode") in _FAILURES else period_start.replace("+00:00", ":00Z")
-    since = visit.query("since") or default_since
-    values = {name: visit.query(name) or "" for name in ("mode", "until", "types")} | {"since": since, **visit.form}
+    default_since = "" if visit.query("mode") in _FAILURE_MODES else period_start
+    values = {name: visit.query(name) or "" for name in ("mode", "until", "types")}
+    values["since"] = visit.query("since") or default_since
+    values.update(visit.form)
     return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
 
 async def start(visit: Visit) -> Response:
     choice = visit.form.get("mode", "")
+    mode = choice if choice in _FAILURE_MODES else ReplayMode.MISSING
+    given_times = {name: visit.form[name] for name in ("since", "until") if visit.form.get(name)}
     body = {
-        "since": "",
-        **mode_fields(choice if choice in _FAILURES else ReplayMode.MISSING),
-        **{name: visit.form[name] for name in ("since", "until") if visit.form.get(name)},
+        "since": "",  # Fails validation, unless the mode or the user supplies a start time below.
+        **mode_fields(mode),
+        **given_times,
         "types": visit.form.get("types", "").split() or None,
     }
     try:

@@ -34,10 +34,12 @@ _Description = Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH)]
 
 
 def _check_schemas(schemas: _Schemas) -> _Schemas:
+    """Validate an event type's JSON Schemas, which are keyed by version."""
     if is_deeper_than(schemas, MAX_SCHEMAS_DEPTH) or len(text := msgspec.json.encode(schemas)) > MAX_SCHEMAS_BYTES:
         raise ValueError(f"Input must be at most {MAX_SCHEMAS_BYTES} bytes and {MAX_SCHEMAS_DEPTH} levels deep")
-    for version, schema in decode_rounded(text).items():  # The metaschema needs ordinary numbers.
-        if isinstance(schema, bool):
+    # The request's numbers were decoded exactly, but the validator of schemas needs ordinary ints and floats.
+    for version, schema in decode_rounded(text).items():
+        if isinstance(schema, bool):  # `true` and `false` are valid schemas.
             continue
         if not isinstance(schema, dict):
             raise PydanticKnownError("dict_type")

@@ -33,13 +33,16 @@ class _TransformationPatch(Body):
     def options(self, current: EndpointConfig) -> dict[str, Any]:
         """Convert to Relay's options. As in Svix, a new script is disabled by default, and its code can come later."""
         fields = self.model_dump(exclude_none=True)
-        if "variables" in self.model_fields_set:
+        if "variables" in self.model_fields_set:  # An explicit null clears the variables.
             fields.setdefault("variables", {})
         is_removed = "code" in self.model_fields_set and self.code is None
         if current.transformation is not None and not is_removed:
             return {"transformation": fields}
+        # There is no script, or the patch removes it. Start a new one, unless every given field is empty or false.
+        if not any(fields.values()):
+            return {"transformation": None}
         blank = {"code": PLACEHOLDER_CODE, "enabled": False, "variables": {}}
-        return {"transformation": blank | fields if any(fields.values()) else None}
+        return {"transformation": blank | fields}
 
 
 class _SimulationIn(Body):
@@ -59,6 +62,7 @@ def _transformation_out(client: Client, endpoint: Endpoint) -> dict[str, Any]:
     if (stored := endpoint.config.transformation) is None:
         return {"code": None, "enabled": False, "variables": None, "updatedAt": endpoint.updated_at}
     shown = TransformationShown.of(stored, with_values=Scope.ADMIN in client.caller.scopes)
+    # Relay stores a placeholder for a transformation that has no code yet.
     code = None if shown.code == PLACEHOLDER_CODE else shown.code
     return shown.model_dump(exclude={"revision"}) | {"code": code, "updatedAt": endpoint.updated_at}
 
@@ -68,9 +72,11 @@ def _transformation_out(client: Client, endpoint: Endpoint) -> dict[str, Any]:
 async def patch_transformation(request: Request) -> HttpResponse:
     given = await request.json(_TransformationPatch)
     client, endpoint = await path_endpoint(request)
-    # A GET shows hidden code as null, which would otherwise remove the script.
-    is_sent_back = given.given() | {"updatedAt": endpoint.updated_at} == _transformation_out(client, endpoint)
-    await change_options(client, endpoint, lambda current: {} if is_sent_back else given.options(current))
+    # Ignore a PATCH that only repeats the GET response. That response shows hidden code as null, and a null would
+    # remove the script.
+    as_response = given.given() | {"updatedAt": endpoint.updated_at}
+    repeats_response = as_response == _transformation_out(client, endpoint)
+    await change_options(client, endpoint, lambda current: {} if repeats_response else given.options(current))
     return NO_CONTENT
 
 
