@@ -31,6 +31,7 @@ PENDING_FILES = "api-key.*.pending"
 
 def check_data_directory(directory: Path, warn: Callable[[str], None]) -> None:
     """Raise `CannotRun` if the embedded database cannot write to the directory. Warn if its data would not last."""
+    # The directory itself, or its nearest ancestor that exists.
     existing = next(path for path in (directory, *directory.parents) if os.access(path, os.F_OK))
     if not os.access(existing, os.W_OK | os.X_OK):
         raise CannotRun(
@@ -50,7 +51,7 @@ async def generate_first_key(installation: Installation, directory: Path, log: C
 
     May raise `CannotRun`.
     """
-    async with installation.database("relay up", 1) as database:
+    async with installation.database("relay up", size=1) as database:
         with database_errors():
             is_new = not await CredentialStore(database, installation.vault()).has_had_credential()
     try:
@@ -104,11 +105,14 @@ def _publish_key(pending: Path) -> Path:
 
 
 async def _select_key(installation: Installation, directory: Path) -> None:
-    """Point `CURRENT_KEY_LINK` to this installation's key. Remove the link if that key is not a numbered file."""
+    """Point `CURRENT_KEY_LINK` to this installation's key if that is a numbered file, such as `api-key.2`.
+
+    A link to a file that holds no active key of this installation is removed.
+    """
     keys = await asyncio.to_thread(_read_later_keys, directory)
     if not keys:
         return
-    async with installation.database("relay up", 1) as database:
+    async with installation.database("relay up", size=1) as database:
         credentials = CredentialStore(database, installation.vault())
         with database_errors():
             active = [name for name, secret in keys.items() if await credentials.is_active_key(secret)]

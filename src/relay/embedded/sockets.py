@@ -31,7 +31,8 @@ def is_usable_socket_dir(directory: Path) -> bool:
     except UnicodeEncodeError:
         return False
     # Quotes and backslashes would need escaping, and clients use commas to separate hosts.
-    return length <= MAX_SOCKET_PATH_BYTES and str(directory).isprintable() and not set(str(directory)) & set(",\"'\\")
+    has_special_character = any(character in str(directory) for character in ",\"'\\")
+    return length <= MAX_SOCKET_PATH_BYTES and str(directory).isprintable() and not has_special_character
 
 
 def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
@@ -40,7 +41,7 @@ def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
     Prefer a directory next to the data directory. If that path is unsuitable for a socket, use one in the system's
     temporary directory. The path stays the same across restarts, so clients can reconnect.
     """
-    for directory in (layout.sockets, _temporary(layout, account)):
+    for directory in (layout.sockets, _temporary_socket_dir(layout, account)):
         if is_usable_socket_dir(directory):
             return directory
     raise UnusableDataDirectory(
@@ -68,7 +69,7 @@ def prepare_socket_dir(layout: ServerPaths, account: Account) -> Path:
     return directory
 
 
-def _temporary(layout: ServerPaths, account: Account) -> Path:
+def _temporary_socket_dir(layout: ServerPaths, account: Account) -> Path:
     identity = f"{account.uid}\0{layout.cluster.resolve()}".encode(errors="surrogateescape")
     return Path(tempfile.gettempdir()) / f"relay-{hashlib.sha256(identity).hexdigest()[:16]}"
 

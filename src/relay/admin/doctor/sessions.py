@@ -36,8 +36,8 @@ async def diagnose_connections(database: Database, settings: Settings) -> Findin
     dispatchers = max(sessions_by_name.get(name, 0) for name in _DISPATCHER_SESSION_NAMES)
     allowed = await HealthStore(database).connections_allowed()
     # These functions count the connections of all of a service's workers, so divide to get one worker's share.
-    weighted = gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
-    possible = weighted // settings.workers
+    undivided = gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
+    possible = undivided // settings.workers
     connected = (
         f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open up to {possible} "
         "connections (based on RELAY_DATABASE_POOL)"

@@ -27,5 +27,8 @@ def open_metrics(process: Process, context: WorkerContext) -> Iterator[Metrics]:
 
 
 def record_exit(role: Role, directory: Path, slot: int, consumers: int) -> None:
-    """Count a worker's unexpected exit, and reset its gauges. May raise `OSError`."""
+    """Count a worker's unexpected exit, and reset its gauges. May raise `OSError`.
+
+    `directory` and `slot` identify its metrics file. `consumers` is the most endpoints that get their own series.
+    """
     record_worker_lost(Process(role), MetricsSlot(directory, slot), consumers=consumers)

@@ -1,8 +1,10 @@
 """Preview a bulk update on a sample of its endpoints, and add up the results.
 
 The API previews one endpoint at a time, by trying the change on its recent events. The result is an `Impact`: the
-numbers of events that it would gain, lose or fail on, with examples. Its `coverage` describes the events that were
-tried, and its `gaps` are sentences about what was not.
+numbers of events that the endpoint would gain, lose or fail on, with examples. An impact's `coverage` describes the
+events that were tried. The coverage's `gaps` are sentences that name the limits of the preview.
+
+A `Target` is one endpoint of the update, with its tenant.
 """
 
 from __future__ import annotations
@@ -54,7 +56,7 @@ class BulkPreview:
         return f"The preview covered {len(self.impacts):,} of {self.total:,} endpoints."
 
     def impact(self, name_customer: Callable[[str], str] = str) -> Impact:
-        """Add up the impacts, with the most harmed endpoints first. Their names include their customers.
+        """Add up the impacts. The `breakdown` lists the greatest harm first, and names each endpoint with its customer.
 
         `name_customer` returns the name to show for a customer's ID. The default keeps the ID, as JSON output does.
         """
@@ -109,7 +111,8 @@ class BulkPreview:
         for impact in self.impacts.values():
             assumptions += impact["assumptions"]
         tenants = [target.tenant for target in self.with_events]
-        if len(set(tenants)) < len(tenants):
+        endpoints_share_a_tenant = len(set(tenants)) < len(tenants)
+        if endpoints_share_a_tenant:
             assumptions.append("An event counts once for each endpoint that it was tried on.")
         return list(dict.fromkeys(assumptions))
 
@@ -122,6 +125,7 @@ class BulkPreview:
             gaps.append(f"No events were checked for {without_events:,} of the previewed endpoints.")
         for target, impact in self.impacts.items():
             for gap in impact["coverage"]["gaps"]:
+                # An endpoint's name is unique only within its tenant, so add the customer.
                 names_endpoint = gap.startswith((f"{target.name} ", f"The script of {target.name} "))
                 gaps.append(f"In {name_customer(target.tenant)}: {gap}" if names_endpoint else gap)
         return list(dict.fromkeys(gaps))
@@ -156,11 +160,12 @@ class RetryGroups:
 
 
 def _preview_warnings(bulk: BulkUpdate, target: Target) -> list[str] | None:
-    """Return None if the preview fails, which must not prevent the change."""
+    """Return one endpoint's warnings, or None if its preview fails. A failed preview must not prevent the change."""
     bulk.relay.act_in(target.tenant)
     try:
         endpoint: EndpointShown = bulk.relay.call("GET", target.path)
-        return fetch_preview(bulk.relay, target.path, bulk.edit.body_for(endpoint.copy)).warnings
+        body = bulk.edit.body_for(current=endpoint.copy)  # `current` is a function that returns the endpoint.
+        return fetch_preview(bulk.relay, target.path, body).warnings
     except CommandFailed:
         return None
 
@@ -170,22 +175,28 @@ def _severity(part: ImpactPart) -> tuple[int, int]:
 
 
 def preview_sample(bulk: BulkUpdate, targets: Sequence[Target], size: int = MAX_ENDPOINTS) -> BulkPreview:
-    """Preview endpoints that are spread evenly from the newest to the oldest, until `size` of them had events."""
-    relay, preview = bulk.relay, BulkPreview(len(targets))
-    size, deadline = min(size, len(targets)), time.monotonic() + MAX_SECONDS
+    """Preview endpoints that are spread evenly from the newest to the oldest.
+
+    Stop when `size` of them had events or rejected the change, after `MAX_SECONDS`, or at any other error.
+    """
+    relay = bulk.relay
+    preview = BulkPreview(total=len(targets))
+    size = min(size, len(targets))
+    deadline = time.monotonic() + MAX_SECONDS
     for target in _sampling_order(targets, size):
         relay.act_in(target.tenant)
         try:
             endpoint: EndpointShown | None = relay.find(target.path)
             if endpoint is not None:
-                preview.impacts[target] = fetch_preview(relay, target.path, bulk.edit.body_for(endpoint.copy)).impact
+                body = bulk.edit.body_for(current=endpoint.copy)
+                preview.impacts[target] = fetch_preview(relay, target.path, body).impact
         except CommandFailed as error:
             if isinstance(error, ApiError) and error.status == HTTPStatus.UNPROCESSABLE_ENTITY:
                 preview.invalid[target] = str(error)
             else:
                 preview.error = str(error)
-        useful = len(preview.invalid) + len(preview.with_events)
-        if preview.error or useful == size or time.monotonic() > deadline:
+        informative = len(preview.invalid) + len(preview.with_events)
+        if preview.error or informative == size or time.monotonic() > deadline:
             break
     return preview
 

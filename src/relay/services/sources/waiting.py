@@ -20,13 +20,14 @@ async def warn_of_waiting_events(ctx: Context, before: SourceRow, secret: Secret
     waiting = await ctx.sources.count_waiting(before.tenant, before.name)
     if not waiting.events and waiting.is_complete:
         return []
-    bound = "" if waiting.is_complete else "at least "
-    dead = f", including {bound}{waiting.dead:,} in the dead-letter queue" if waiting.dead else ""
+    at_least = "" if waiting.is_complete else "at least "
+    dead = f", including {at_least}{waiting.dead:,} in the dead-letter queue" if waiting.dead else ""
     remedy = "Cancel or discard any that came from another account, such as a test account."
-    return [f"The new secret will sign {bound}{count_of(waiting.events, 'waiting event')}{dead}. {remedy}"]
+    return [f"The new secret will sign {at_least}{count_of(waiting.events, 'waiting event')}{dead}. {remedy}"]
 
 
 def _changes_signatures(before: SourceRow, secret: Secret | None) -> bool:
+    """Return whether the new secret drops an old one with which Relay could sign the source's events."""
     vendor = before.vendor
     if vendor is None or vendor.secret is None or secret is None:
         return False
@@ -34,5 +35,6 @@ def _changes_signatures(before: SourceRow, secret: Secret | None) -> bool:
     if options is None or not options.provider.needs_secret or has_public_key(options, secret):
         return False
     # A source can list several accounts' secrets. Adding one changes nothing for the events of the others.
-    parts = options.provider.secret_parts
-    return not set(parts(vendor.secret.expose())) <= set(parts(secret.expose()))
+    old_secrets = set(options.provider.secret_parts(vendor.secret.expose()))
+    new_secrets = set(options.provider.secret_parts(secret.expose()))
+    return not old_secrets.issubset(new_secrets)

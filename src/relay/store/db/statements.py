@@ -67,12 +67,14 @@ def _statement(name: str, body: str) -> Statement:
     index = _INDEX.search(body)
     declared = _split_list(parameters[1].replace("\n--", " "))
     sql, parameter_names = _number_parameters(name, _COMMENT.sub("", body).strip().rstrip(";"), declared)
+    # Commas separate the required indexes, and "or" separates alternatives, as in `keys_page or keys_name`.
+    requirements = _split_list(index[1]) if index else ()
     return Statement(
         name=name,
         text=sql,
         parameters=declared,
         parameter_names=parameter_names,
-        indexes=tuple(frozenset(choices.split(" or ")) for choices in _split_list(index[1])) if index else (),
+        indexes=tuple(frozenset(choices.split(" or ")) for choices in requirements),
         fenced=bool(_FENCED.search(body)),
     )
 

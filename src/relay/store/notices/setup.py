@@ -26,7 +26,7 @@ class RecipientStatus:
     last_receipt_id: UUID | None
     last_error: str | None
     limited_until: datetime | None
-    """When the rate limit allows the next test, unless it does now."""
+    """The time at which the rate limit allows the next test. None if it allows one now."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,8 +48,10 @@ class NoticeSetup:
         self._database = database
 
     async def recipients(self, tenant: str, limit: int) -> list[RecipientStatus]:
-        for_tests = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
-        return await self._database.fetch("list_notice_recipients", tenant, limit, *for_tests, into=RecipientStatus)
+        test_intervals = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
+        return await self._database.fetch(
+            "list_notice_recipients", tenant, limit, *test_intervals, into=RecipientStatus
+        )
 
     async def request_test(self, tenant: str, address: str | None = None) -> list[str]:
         """Ask for a test notice to one active recipient or to all, and return their addresses."""
@@ -60,6 +62,7 @@ class NoticeSetup:
         return [row["id"] for row in await self._database.fetch("list_unnotified_tenants", sends_email, limit)]
 
     async def hears_about_installation(self, tenant: str) -> bool:
+        """Return whether this is an operator's tenant, which gets the notices about the disk, backups and database."""
         return tenant in await self._database.fetch_value("operators_tenants")
 
     async def settings(self) -> NoticeSettings:

@@ -39,7 +39,7 @@ class PeerIdentifier:
 
 def _peer_certificate(transport: asyncio.Transport) -> ClientCertificate | None:
     tls = transport.get_extra_info("ssl_object")
-    der: bytes | None = None if tls is None else tls.getpeercert(True)
+    der: bytes | None = None if tls is None else tls.getpeercert(binary_form=True)
     if der is None:
         return None
     try:

@@ -41,7 +41,10 @@ _MISSING_ARGUMENT = {
     "cancel": "Add the delivery's ID: relay deliveries cancel ID",
     "send-now": "Add the delivery's ID: relay deliveries send-now ID",
 }
-"""Errors for a subcommand without its argument. The older `relay deliveries ENDPOINT` takes it for a name."""
+"""The error for each subcommand that lacks its argument.
+
+A bare `relay deliveries show` runs the older form `relay deliveries ENDPOINT`, with "show" as the endpoint's name.
+"""
 
 _COLUMNS: Columns[EndpointDelivery] = {
     "delivery": lambda delivery: delivery["id"],
@@ -63,6 +66,7 @@ _status_option = click.option(
     help="Filter by the queue's coarser status. 'failed' is the states 'retrying' and 'dead'.",
 )
 
+# A withheld header is one that the vendor sent, but that Relay does not forward to the handler.
 _WITHHELD_ADVICE = (
     "If the handler needs a withheld header, give the source --forward-header NAME. That applies to later events. "
     "For this one, give the endpoint a fixed --header."
@@ -151,9 +155,9 @@ def list_or_show(relay: ApiClient, streams: Streams, of: str, wanted: str | None
 
 
 def _list(
-    relay: ApiClient, streams: Streams, endpoint: str, query: Mapping[str, str | None], limit: int | None
+    relay: ApiClient, streams: Streams, endpoint_path: str, query: Mapping[str, str | None], limit: int | None
 ) -> None:
-    deliveries: list[EndpointDelivery] = fetch_list(relay, f"{endpoint}/deliveries", query, limit, streams)
+    deliveries: list[EndpointDelivery] = fetch_list(relay, f"{endpoint_path}/deliveries", query, limit, streams)
     show_list(
         streams,
         deliveries,
@@ -173,18 +177,15 @@ def _show(delivery: DeliveryDetail, streams: Streams) -> None:
     fields: dict[str, object] = {**delivery, "state": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
         fields["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
-    if is_unsent(delivery):
+    if is_unsent(delivery):  # It was canceled or replaced, so nothing acknowledged it.
         fields["ended_at"] = fields.pop("acked_at")
     fields["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
     for name in ("status", "canceled", "attempts", "incomplete", "history_omitted"):
         fields.pop(name, None)
     show(streams, key_values((name, value) for name, value in fields.items() if value is not None))
     mention_json(streams)
-    show(
-        streams,
-        escaped_text(""),
-        *_attempts_table(delivery["attempts"], has_none_yet=not delivery.get("history_omitted")),
-    )
+    attempts = _attempts_table(delivery["attempts"], is_history_omitted=bool(delivery.get("history_omitted")))
+    show(streams, escaped_text(""), *attempts)
     if fields["withheld_headers"] and delivery["status"] != "delivered":
         show(streams, escaped_text(_WITHHELD_ADVICE))
     if delivery.get("incomplete"):
@@ -193,14 +194,14 @@ def _show(delivery: DeliveryDetail, streams: Streams) -> None:
         show(streams, escaped_text(HISTORY_OMITTED))
 
 
-def _attempts_table(attempts: list[AttemptShown], *, has_none_yet: bool) -> Iterator[RenderableType]:
+def _attempts_table(attempts: list[AttemptShown], *, is_history_omitted: bool) -> Iterator[RenderableType]:
     if not attempts:
-        yield escaped_text("No attempts yet." if has_none_yet else "No attempt is on record.")
+        yield escaped_text("No attempt is on record." if is_history_omitted else "No attempts yet.")
         return
-    columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
-    yield table(
-        columns, [_attempt_row(attempt) for attempt in attempts], wrappable=("error", "response"), optional=columns[4:]
-    )
+    optional = ("status", "ms", "waited", "error", "response")
+    columns = ("at", "attempt", "generation", "outcome", *optional)
+    rows = [_attempt_row(attempt) for attempt in attempts]
+    yield table(columns, rows, wrappable=("error", "response"), optional=optional)
 
 
 def _attempt_row(attempt: AttemptShown) -> tuple[object, ...]:

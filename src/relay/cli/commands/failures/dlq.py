@@ -86,7 +86,8 @@ Filters = dict[str, str | None]
 class CappedCount(NamedTuple):
     """A number of dead letters. It is exact, or a lower bound if `more` is true.
 
-    `maybe_outdated` counts the dead letters that are held back because a `latest_only` endpoint may have a later event.
+    `maybe_outdated` counts the dead letters that a resend skips, because their `latest_only` endpoint may have a later
+    event.
     """
 
     known: int
@@ -190,26 +191,30 @@ def discard(
 def change(
     relay: ApiClient, streams: Streams, action: str, filters: Filters, limit: int | None, *, dry_run: bool, yes: bool
 ) -> None:
-    """Resend or discard the dead letters that currently match the filters. Raise `CommandFailed` on failure."""
+    """Resend or discard the dead letters that currently match the filters. Raise `CommandFailed` on failure.
+
+    `action` is "redrive", "resend" or "discard". The dead letters are counted first, and then changed tenant by tenant.
+    """
     body = {name: value for name, value in filters.items() if value is not None}
-    is_spanning, done = relay.spans_tenants, _PAST_TENSE[action]
+    spans_tenants = relay.spans_tenants  # Read it now, because counting switches the client to a single tenant.
+    done = _PAST_TENSE[action]
     counts = _count_by_tenant(relay, action, body, limit)
     maybe_outdated = sum(count.maybe_outdated for count in counts.values())
     note_maybe_outdated(streams, maybe_outdated)
     outdated_field = {"maybe_outdated": maybe_outdated} if maybe_outdated else {}
     counts = {tenant: count for tenant, count in counts.items() if count.known}
-    counted = CappedCount(
+    total = CappedCount(
         known=sum(count.known for count in counts.values()), more=any(count.more for count in counts.values())
     )
     where = _describe_tenants(list(counts))
     if dry_run:
-        document = {"dry_run": True, "count": counted.known, "more": counted.more}
-        by_tenant = {"tenants": {tenant: count.known for tenant, count in counts.items()}} if is_spanning else {}
-        streams.result(document | by_tenant | outdated_field, f"{counted} would be {done}{where}")
+        document = {"dry_run": True, "count": total.known, "more": total.more}
+        by_tenant = {"tenants": {tenant: count.known for tenant, count in counts.items()}} if spans_tenants else {}
+        streams.result(document | by_tenant | outdated_field, f"{total} would be {done}{where}")
         return
-    if counted.known > 1:
-        up_to = f" (at most {limit})" if counted.more and limit is not None else ""
-        question = f"{_PROMPT_VERBS[action]} {counted} dead letters{up_to}{where}?"
+    if total.known > 1:
+        up_to = f" (at most {limit})" if total.more and limit is not None else ""
+        question = f"{_PROMPT_VERBS[action]} {total} dead letters{up_to}{where}?"
         confirm_unless(yes, question, f"Canceled. Nothing was {done}.")
     changed = 0
     for tenant, count in counts.items():
@@ -221,7 +226,7 @@ def change(
         except CommandFailed:
             if changed:
                 stopped_at = customer_reference(tenant) if tenant else None
-                streams.note(f"Stopped at {stopped_at}. In other tenants, {changed} of {counted} were {done}.")
+                streams.note(f"Stopped at {stopped_at}. In other tenants, {changed} of {total} were {done}.")
             raise
         if changed:
             streams.mark_done(f"{changed} dead letters were {done}")
@@ -240,9 +245,12 @@ def _describe_tenants(tenants: Sequence[str | None]) -> str:
 def _count_by_tenant(
     relay: ApiClient, action: str, body: dict[str, str], limit: int | None
 ) -> dict[str | None, CappedCount]:
-    """Count in each tenant that may have matches, because the API changes one at a time. None is the current tenant."""
+    """Count the matching dead letters of each tenant, because an API call changes only one tenant's.
+
+    The key None stands for the current tenant.
+    """
     counts: dict[str | None, CappedCount] = {}
-    tenants = _owners(relay, body) if relay.spans_tenants else [None]
+    tenants = _candidate_tenants(relay, body) if relay.spans_tenants else [None]
     for tenant in tenants:
         remaining = None if limit is None else limit - sum(count.known for count in counts.values())
         if remaining == 0:
@@ -253,7 +261,7 @@ def _count_by_tenant(
     return counts
 
 
-def _owners(relay: ApiClient, body: dict[str, str]) -> list[str]:
+def _candidate_tenants(relay: ApiClient, body: dict[str, str]) -> list[str]:
     """Return the tenants that may have matching dead letters.
 
     At most `BATCH_SIZE` dead letters are read. If there may be more, every tenant is returned.
@@ -282,7 +290,8 @@ def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | Non
         if next_cursor is None:
             break
         cursor = {"cursor": next_cursor}
-    return CappedCount(count, more and count != limit, maybe_outdated)
+    # A count that reached the user's limit is exact, because no further dead letters will be changed.
+    return CappedCount(known=count, more=more and count != limit, maybe_outdated=maybe_outdated)
 
 
 def _change_in_batches(
@@ -290,16 +299,15 @@ def _change_in_batches(
 ) -> int:
     """Re-drive or discard dead letters in batches, each with its own idempotency key. Return the number processed."""
     changed = 0
-    idle = 0  # Consecutive calls that made no progress.
+    idle_calls = 0  # Consecutive calls that made no progress.
     more = counted.known > 0
     cursor: dict[str, str] = {}
-    with ProgressBar(
-        streams, _PAST_TENSE[action], None if counted.more else counted.known, threshold=BATCH_SIZE
-    ) as progress:
+    progress_total = None if counted.more else counted.known
+    with ProgressBar(streams, _PAST_TENSE[action], progress_total, threshold=BATCH_SIZE) as progress:
         for round_size in _rounds(relay, action, body, counted, limit, streams):
-            end = changed + round_size
-            while more and changed < end and idle < MAX_IDLE_CALLS:
-                request = {**body, **cursor, "limit": min(BATCH_SIZE, end - changed)}
+            goal = changed + round_size
+            while more and changed < goal and idle_calls < MAX_IDLE_CALLS:
+                request = {**body, **cursor, "limit": min(BATCH_SIZE, goal - changed)}
                 try:
                     response: DeadLettersCounted = post_idempotent(relay, _ROUTES[action], request)
                 except CommandFailed as error:
@@ -315,11 +323,11 @@ def _change_in_batches(
                 next_cursor = response.get("next_cursor")
                 # A call that changed nothing but advanced the cursor scanned non-matching dead letters, so it is not
                 # idle.
-                idle = 0 if response["count"] or next_cursor else idle + 1
+                idle_calls = 0 if response["count"] or next_cursor else idle_calls + 1
                 cursor = {"cursor": next_cursor} if next_cursor else {}
                 streams.mark_done(f"{changed} dead letters were {_PAST_TENSE[action]}")
                 progress.update(changed)
-            if changed < end:
+            if changed < goal:  # Nothing is left, or the calls made no progress.
                 break
     return changed
 
@@ -330,26 +338,28 @@ def _rounds(
     """Split a bulk re-drive or discard into rounds, and yield the number of dead letters in each.
 
     Only `MAX_COUNTED` dead letters are counted at a time, so a larger queue takes several rounds. Dead letters added
-    after the command started are excluded.
+    after the command started are excluded. The caller must finish a round before it asks for the next one, because
+    the queue is then counted again. A round can take several API calls of `BATCH_SIZE`.
     """
     letters: Iterator[DeadLetterShown] = relay.pages(PATH, body, size=1)
     newest = next(letters, None) if counted.more else None
     if newest is None:
         yield counted.known
         return
-    # The API truncates timestamps to milliseconds.
+    # The API truncates timestamps to milliseconds, so add one to get past the newest dead letter.
     after_newest = datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)
     only_new = {**body, "since": after_newest.isoformat()}
     remaining, changed = counted.known, 0
     while remaining > 0:
         yield remaining
         changed += remaining
-        dead, new = _count(relay, action, body), _count(relay, action, only_new)
+        in_queue = _count(relay, action, body)
+        new = _count(relay, action, only_new)
         # The API processes the oldest first, so leaving the new dead letters out of the count keeps them in the queue.
-        remaining = dead.known - new.known
+        remaining = in_queue.known - new.known
         if limit is not None:
             remaining = min(remaining, limit - changed)
-        elif dead.more and remaining <= 0:
+        elif in_queue.more and remaining <= 0:
             streams.note(
                 f"New dead letters arrived during this run ({new}), so some older ones may not have been "
                 "processed. Run the command again to process them."

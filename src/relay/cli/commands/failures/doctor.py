@@ -56,7 +56,9 @@ def _with_uids(finding: Finding) -> Finding:
 
 
 def _show(streams: Streams, report: Report) -> None:
-    """Print a summary, the problems, a line of notes, and the rest. Checks skipped for one reason share a line.
+    """Print a summary, the problems, a line of notes, the passed checks and the skipped ones.
+
+    Checks that were skipped for the same reason share a line.
 
     An entry is a list of findings about the same endpoint or source, with the worst one first.
     """
@@ -72,8 +74,8 @@ def _show(streams: Streams, report: Report) -> None:
     for level in (Level.FAULT, Level.WARNING, Level.OK):
         if level is Level.OK and report.notes:
             show_row("note", "dim", "", " ".join(f"{finding.note}." for finding in report.notes))
-        for first, *others in by_level[level]:
-            show_row(level, _STYLES[level], f"{first.check:<{width}}  ", first.text)
+        for worst, *others in by_level[level]:
+            show_row(level, _STYLES[level], f"{worst.check:<{width}}  ", worst.text)
             for finding in others:
                 show_row("", "", " " * (width + 2), finding.text)
     skipped = defaultdict(list)

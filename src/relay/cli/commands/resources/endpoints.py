@@ -108,6 +108,7 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
 
 
 def _may_be_blocked(endpoint: EndpointShown, streams: Streams) -> bool:
+    """Return whether to show the backlog: for a failing or ordered endpoint, and on a terminal for a stopped one."""
     if endpoint.get("health") == "failing" or endpoint.get("ordering", "none") != "none":
         return True
     return streams.is_live_terminal and (endpoint["state"] != "active" or bool(endpoint.get("closed_by")))
@@ -136,7 +137,7 @@ def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
         streams.line("No ordering key is blocked by a dead letter.")
 
 
-def _state_command(action: str, state: str, help_text: str) -> None:
+def _add_state_command(action: str, state: str, help_text: str) -> None:
     """Add the command `action`, which puts an endpoint in `state`."""
 
     @api_command(command, action, f"relay endpoints {action} ledger", help_text=help_text)
@@ -147,11 +148,11 @@ def _state_command(action: str, state: str, help_text: str) -> None:
         show_endpoint(changed, streams)
 
 
-_state_command("pause", "paused", "Pause an endpoint's deliveries. Nothing is dropped, and new events are queued.")
-_state_command(
+_add_state_command("pause", "paused", "Pause an endpoint's deliveries. Nothing is dropped, and new events are queued.")
+_add_state_command(
     "disable", "disabled", "Disable an endpoint. Its deliveries are held or skipped, as --when-disabled says."
 )
-_state_command("resume", "active", "Resume deliveries to a paused or disabled endpoint.")
+_add_state_command("resume", "active", "Resume deliveries to a paused or disabled endpoint.")
 
 
 @api_command(command, "test", "relay endpoints test ledger")
