@@ -19,7 +19,8 @@ import msgspec
 
 from relay.domain import ids
 from relay.services.context import Client
-from relay.services.endpoints.models import EndpointChange, EndpointShown
+from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import change_endpoint, get_endpoint
 from relay.services.endpoints.transformations.models import TransformationTested, TransformationToTest
 from relay.services.endpoints.transformations.service import (

@@ -17,7 +17,7 @@ from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.endpoints import error_labels
 from relay.domain.plurals import inflect
 from relay.domain.transformations.runs import RunResult
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
 from relay.wording import endpoints
 

@@ -28,7 +28,7 @@ from relay.domain.endpoints.health import (
 )
 from relay.domain.ids import ENDPOINT, write
 from relay.services.context import Context, query
-from relay.services.endpoints.models import (
+from relay.services.endpoints.responses import (
     CLOSED_BY_HELP,
     FAILING_SINCE_HELP,
     LAST_ERROR_HELP,

@@ -26,7 +26,7 @@ from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.default_channels import missing_channel_warnings
 from relay.services.endpoints.defaults import defaults_of
-from relay.services.endpoints.models import config_fields
+from relay.services.endpoints.responses import config_fields
 from relay.services.endpoints.retry_warnings import warn_of_defaults
 from relay.services.endpoints.validation import default_in_flight
 from relay.store.auth.tenants import EndpointGroup, TenantRow, TenantStore

@@ -40,14 +40,8 @@ from relay.services.endpoints.defaults import (
     with_default_channels,
     with_defaults,
 )
-from relay.services.endpoints.models import (
-    EndpointChange,
-    EndpointCreated,
-    EndpointNew,
-    EndpointPage,
-    EndpointShown,
-    created_endpoint,
-)
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.responses import EndpointCreated, EndpointPage, EndpointShown, created_endpoint
 from relay.services.endpoints.secrets.rotation import generate_secret, rotation_for_change
 from relay.services.endpoints.source_links import handlers, routing_checks, vendor_conflicts
 from relay.services.endpoints.source_links import rules as source_rules

@@ -31,7 +31,8 @@ from relay.services.fields import (
     isoformat,
 )
 from relay.services.parsing import bad_filter, not_found, parse_delivery_id, uuid_in
-from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries, show_skipped
+from relay.services.receipts.diagnosis import diagnose, show_skipped
+from relay.services.receipts.explanations import Explanation, explain_deliveries
 from relay.services.receipts.models import (
     AckGiven,
     AckShown,

@@ -6,7 +6,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.services.context import Context, command
-from relay.services.endpoints.models import EndpointCreated
+from relay.services.endpoints.responses import EndpointCreated
 from relay.services.endpoints.source_links.fan_out import list_handlers
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.replays.models import ReplayNew

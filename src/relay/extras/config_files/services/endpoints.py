@@ -1,8 +1,8 @@
-"""Export the `endpoints` section of a configuration, and plan the changes that a file makes to it.
+"""Plan the changes that a configuration file makes to endpoints.
 
 Endpoints are matched by name. Their state, such as paused, is not configuration. Planning writes nothing: it adds
-steps, warnings and errors to a `Plan`. An entry is one endpoint's fields in the file. An export shows each credential
-as the mask `***`, and a mask in a file keeps the stored value.
+steps, warnings and errors to a `Plan`. An entry is one endpoint's fields in the file. It is compared with the entry
+that `endpoint_export` would write, and the mask `***` in a file keeps the stored value.
 
 An endpoint with a `source` is linked to that source (see `links`). If the source is a vendor's, an HTTP endpoint is a
 handler, which has its own defaults for the delivery rules: retries, circuit breaker and timeout (see `handlers`). A
@@ -11,44 +11,38 @@ rotation replaces a signing secret, and its overlap is the time during which the
 
 from __future__ import annotations
 
-from collections.abc import Set as AbstractSet
 from dataclasses import replace
 from functools import partial
 
-from pydantic_core import to_jsonable_python
-
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantConfig, TenantKind
-from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
-from relay.domain.egress.export_masking import mask_for_export
+from relay.domain.delivery.headers import mask_headers
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import (
-    DEFAULT_TRANSPORT,
-    OPTIONS,
-    Endpoint,
-    EndpointConfig,
-    EndpointState,
-    SignatureProfile,
-)
+from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, SignatureProfile
 from relay.domain.endpoints.default_channels import can_have_channels, default_warnings, recovery_warnings
-from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.format_secrets import rotation_warning
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
-from relay.domain.endpoints.handlers import HandlerDefaults
-from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.operational import OperationalEvents, for_own_endpoint
 from relay.domain.endpoints.own_format import is_same_format
 from relay.domain.endpoints.retry_changes import check_retries
-from relay.domain.endpoints.routing_warnings import MAX_CHECKED, EndpointRouting
+from relay.domain.endpoints.routing_warnings import EndpointRouting
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
 from relay.domain.filters.quoted_numbers import quoted_number_warnings
 from relay.extras.config_files.services import handlers, links
-from relay.extras.config_files.services.models import MAX_ENTRIES, FieldDiff, Fields
-from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.extras.config_files.services.endpoint_export import (
+    ED25519_KEY_TYPE,
+    MASKED_SECRET,
+    default_fields,
+    export_endpoint,
+    is_linked_to_vendor,
+    tenant_handler_defaults,
+)
+from relay.extras.config_files.services.models import FieldDiff, Fields
+from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats
 from relay.extras.config_files.services.removals import plan_removals
 from relay.extras.config_files.services.secrets import warn_of_endpoint_secret
 from relay.services.context import Context
@@ -57,83 +51,22 @@ from relay.services.endpoints.credentials import access
 from relay.services.endpoints.credentials.models import OAuth2Shown
 from relay.services.endpoints.credentials.verification import verify_credentials
 from relay.services.endpoints.defaults import defaults_of, with_defaults
-from relay.services.endpoints.models import EndpointChange, EndpointNew, Transport, config_fields
+from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.retry_warnings import with_default_retries
 from relay.services.endpoints.secrets import changes as secret_changes
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.secrets.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
-from relay.services.endpoints.source_links.handlers import handler_defaults
 from relay.services.endpoints.transformations import rules as transformation_rules
 from relay.services.endpoints.warnings import endpoint_warnings, operational_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import SecretRotation
-from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
-from relay.web.problems import ErrorCode, reject
+from relay.transports.registry import CREDENTIALS, DRIVERS
 from relay.wording.retries import describe_retries
 
-_ED25519 = "ed25519"
-_MASKED_SECRET = {"secret": MASK}
 _SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enabled": True}}
 _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
 """The fields for which only a new endpoint accepts null. It means the same as omitting the field."""
-
-
-async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
-    """Return the endpoints by name.
-
-    The warnings about routing check only `MAX_CHECKED` endpoints. With `sources`, an endpoint beyond that number is
-    loaded only if it is linked to one of these sources or has the same name.
-    """
-    loaded: list[Endpoint] = []
-    async for endpoint in service.all_endpoints(ctx, ctx.tenant):
-        if sources is None or len(loaded) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
-            loaded.append(endpoint)
-        if len(loaded) > MAX_ENTRIES:
-            detail = "The tenant has too many endpoints for a configuration file. Manage them individually."
-            raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
-    loaded.sort(key=lambda endpoint: endpoint.config.name)
-    return {endpoint.config.name: endpoint for endpoint in loaded}
-
-
-async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -> Fields:
-    """Return the entries by name. With `brief`, omit the fields that have their default values."""
-    exported = {}
-    for name, endpoint in (await load_endpoints(ctx)).items():
-        exported[name] = export_endpoint(endpoint.config)
-        if brief:
-            defaults = _default_fields(ctx, tenant, endpoint.config, exported[name], _is_linked_to_vendor(endpoint))
-            inferred = {"transport": DEFAULT_TRANSPORT}
-            if endpoint.config.source is None and named_sources(endpoint.config):
-                del defaults["source"]  # Without it, the entry would imply a link.
-            exported[name] = without_defaults(exported[name], defaults | inferred)
-        if endpoint.public_key and endpoint.config.signature is SignatureProfile.SVIX:
-            exported[name]["key_type"] = _ED25519
-        await ctx.deps.runtime.sleep(0)  # A large export must not stall other requests.
-    return exported
-
-
-def export_endpoint(config: EndpointConfig) -> Fields:
-    """Return the fields that would create the endpoint, with possible credentials masked."""
-    headers = dict(config.headers)
-    for name, value in config.headers.items():
-        if value and name.lower() not in PUBLIC_HEADERS:
-            headers[name] = MASK
-    masked = config_fields(replace(config, headers=headers), full_url=False)
-    masked.pop("name", None)  # The entry's key is the name.
-    if config.transformation:
-        masked["transformation"] = masked["transformation"].model_dump(exclude={"revision"})
-    driver = DRIVERS[config.transport]
-    if driver.is_webhook:
-        masked["url"] = mask_for_export(config.url)
-    if config.oauth2:
-        masked["oauth2"] = masked["oauth2"].model_copy(update={"token_url": mask_for_export(config.oauth2.token_url)})
-    if driver.has_token:
-        masked |= _MASKED_SECRET  # Relay cannot generate a chat's token.
-    fields = {name: masked[name] for name in EndpointNew.model_fields if name in masked}
-    unsupported = {name for name, _ in option_errors(driver, fields)}
-    unsupported |= CREDENTIALS.keys() - {credential.name for credential in driver.credentials}
-    return {name: to_jsonable_python(value) for name, value in fields.items() if name not in unsupported}
 
 
 async def plan_endpoints(
@@ -238,7 +171,7 @@ def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> 
     fields = dict(entry)
     if (key_type := fields.pop("key_type", None)) is None:
         return fields
-    if key_type != _ED25519 or fields.get("signature") != SignatureProfile.SVIX:
+    if key_type != ED25519_KEY_TYPE or fields.get("signature") != SignatureProfile.SVIX:
         raise invalid_field("key_type", "The only key type is ed25519, with `signature: svix`. Otherwise, omit it.")
     if fields.get("secret") not in (None, MASK):
         if not str(fields["secret"]).startswith(PRIVATE_PREFIX):
@@ -261,7 +194,7 @@ async def _plan_creation(
     # Add the fields that the entry implies: its link, a handler's rules and the tenant's default channels.
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
     if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
-        implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
+        implied |= handlers.new_rules(tenant_handler_defaults(ctx, tenant), fields)
     if "channels" not in fields:
         implied |= _default_channels(plan, tenant, replace(config, source=implied.get("source", config.source)))
     if implied:
@@ -278,7 +211,7 @@ async def _plan_creation(
     elif secret is None and shares_secret:
         command = "secret" if ctx.is_organization else "rotate-secret"
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
-    shown = export_endpoint(config) | _MASKED_SECRET
+    shown = export_endpoint(config) | MASKED_SECRET
     names = [name for name in fields if name in shown]
     new = new.model_copy(update={"channels": list(config.channels)})  # The write may not see the planned sources.
     create = partial(service.create_endpoint, new=new, replacing=replacing)
@@ -299,14 +232,6 @@ def _validate_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[E
     new = parse_body(EndpointNew, fields)
     new = with_defaults(for_own_endpoint(defaults_of(ctx.deps, tenant), new.event_types), new)
     return new, validation.validate_new(ctx, new)
-
-
-def _is_linked_to_vendor(endpoint: Endpoint) -> bool:
-    return endpoint.config.source is not None and endpoint.has_vendor_source
-
-
-def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
-    return handler_defaults(ctx, defaults_of(ctx.deps, tenant))
 
 
 async def _plan_change(
@@ -353,7 +278,7 @@ async def _plan_change(
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
         diffs = _diff_endpoint(old, new, names)
         if rotation:
-            diffs += diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+            diffs += diff(MASKED_SECRET, MASKED_SECRET, ["secret"])
         plan.add("change", ("endpoints", old.name), write, diffs)
     if given and not rotation:
         await _plan_rotation(ctx, plan, endpoint, new, given)
@@ -396,7 +321,7 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
         return
     overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
     rotate = partial(secret_changes.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
-    plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+    plan.add("change", ("endpoints", new.name), rotate, diff(MASKED_SECRET, MASKED_SECRET, ["secret"]))
     if secret is not None:
         await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, secret, overlap)
     if warning := rotation_warning(
@@ -418,7 +343,7 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     current = export_endpoint(old) | following
     parts = dict(_SCRIPT_DEFAULTS)
     rules: Fields = {}
-    defaults = _default_fields(ctx, tenant, old, entry, is_vendors)
+    defaults = default_fields(ctx, tenant, old, entry, is_vendors)
     if endpoint.public_key:
         defaults.pop("hmac", None)
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
@@ -426,41 +351,13 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     if entry.get("source") is None:
         defaults = {name: value for name, value in defaults.items() if name not in links.LINK_FIELDS}
     if is_vendors and DRIVERS[old.transport].is_webhook:
-        was_handler = _is_linked_to_vendor(endpoint) or source == old.source
-        starting = _handler_defaults(ctx, tenant)
+        was_handler = is_linked_to_vendor(endpoint) or source == old.source
+        starting = tenant_handler_defaults(ctx, tenant)
         rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
         if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:
             parts["retry"] = handlers.new_rules(starting, entry)["retry"]
     resolved = plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts)
     return following | resolved | rules
-
-
-def _default_fields(
-    ctx: Context, tenant: TenantConfig, old: EndpointConfig, fields: Fields, has_vendor: bool
-) -> Fields:
-    """Return the default of each optional field, as an export of a new endpoint of the same kind would show it.
-
-    Some defaults depend on other fields, such as the URL. These come from the entry's `fields`, or else from `old`.
-    """
-    driver = DRIVERS[old.transport]
-    given: Fields = {"transport": Transport(old.transport)}
-    chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
-    types = fields.get("event_types")
-    defaults = for_own_endpoint(defaults_of(ctx.deps, tenant), types if isinstance(types, list) else old.event_types)
-    inherited = usable_defaults(defaults, chosen, is_webhook=driver.is_webhook)
-    blank = with_defaults(inherited, EndpointNew.model_construct(**given))
-    url = fields.get("url")
-    values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
-    adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
-    in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
-    if has_vendor and DRIVERS[old.transport].is_webhook:
-        values |= _handler_defaults(ctx, tenant).rules
-    initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
-    required = {"url", "secret", "transport", *(credential.name for credential in driver.required_credentials)}
-    if defaults.get("channels") and not has_vendor:
-        required.add("channels")  # A reset would send the receiver another version of its payloads.
-    exported = export_endpoint(EndpointConfig(**initial))
-    return {name: value for name, value in exported.items() if name not in required}
 
 
 def _value(config: EndpointConfig, field: str) -> object:

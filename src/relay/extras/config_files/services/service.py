@@ -20,7 +20,8 @@ from relay.extras.config_files.services.catalog import (
     plan_schemas,
     warn_of_unlisted_schemas,
 )
-from relay.extras.config_files.services.endpoints import export_endpoints, load_endpoints, plan_endpoints
+from relay.extras.config_files.services.endpoint_export import export_endpoints, load_endpoints
+from relay.extras.config_files.services.endpoints import plan_endpoints
 from relay.extras.config_files.services.impact import preview_plan
 from relay.extras.config_files.services.links import expand_forwarding, fold_forwarding, warn_of_adoptions
 from relay.extras.config_files.services.models import ConfigApplied, ConfigToApply, Fields

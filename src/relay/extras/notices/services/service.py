@@ -35,7 +35,8 @@ from relay.services.context import Context, command, query
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints import service as endpoints
-from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.validation import validate_url

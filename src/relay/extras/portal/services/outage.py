@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from relay.services.context import Context, query
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 
 
 @query(portal=True)

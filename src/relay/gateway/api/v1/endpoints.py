@@ -17,7 +17,8 @@ from relay.services.endpoints.deliveries import DeliveryQuery
 from relay.services.endpoints.filters import service as filters
 from relay.services.endpoints.filters.models import FilterTested, FilterToTest
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
-from relay.services.endpoints.models import EndpointChange, EndpointCreated, EndpointNew, EndpointPage, EndpointShown
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.responses import EndpointCreated, EndpointPage, EndpointShown
 from relay.services.endpoints.secrets import changes as secret_changes
 from relay.services.endpoints.secrets import reveal as secret
 from relay.services.endpoints.secrets.models import SecretGiven, SecretRotated

@@ -18,7 +18,7 @@ from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS
 from relay.services.context import Context, query
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, get_endpoints, list_endpoints
 from relay.services.parsing import parse_body
 from relay.services.sources.models import SourceShown

@@ -27,7 +27,7 @@ from relay.extras.ui.rendering import format_capped
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.wording import overlap_end
 from relay.services.endpoints.health import get_endpoint_health
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import (

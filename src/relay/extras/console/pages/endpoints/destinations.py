@@ -21,7 +21,8 @@ from relay.extras.ui import credential_fields
 from relay.extras.ui.transformations import CHAT_SCRIPTS
 from relay.services.endpoints.credentials.aws import get_aws_identity
 from relay.services.endpoints.credentials.validation import TOKEN_URL_PREFIX
-from relay.services.endpoints.models import EndpointCreated, EndpointNew
+from relay.services.endpoints.models import EndpointNew
+from relay.services.endpoints.responses import EndpointCreated
 from relay.services.endpoints.service import create_endpoint, list_transports
 from relay.services.parsing import bad_filter, parse_body
 from relay.transports.interface import TransportDriver

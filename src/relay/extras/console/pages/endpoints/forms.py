@@ -47,7 +47,8 @@ from relay.extras.console.pages.endpoints.view import PATH, endpoint_url
 from relay.extras.console.requests import Form, PageVisit, page_endpoint
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import has_vendors_secret
-from relay.services.endpoints.models import EndpointChange, EndpointShown
+from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import change_endpoint, get_endpoint

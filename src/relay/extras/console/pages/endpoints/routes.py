@@ -24,7 +24,7 @@ from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
-from relay.services.endpoints.models import EndpointPage
+from relay.services.endpoints.responses import EndpointPage
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
 from relay.services.endpoints.transformations.service import may_transform
 from relay.services.receipts.service import get_payload_starts

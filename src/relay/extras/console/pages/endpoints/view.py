@@ -17,7 +17,7 @@ from relay.extras.console.pages.events.routes import receipt_url
 from relay.extras.console.pages.events.rows import EventRow, delivery_badge
 from relay.extras.ui import wording
 from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
 from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS

@@ -18,10 +18,10 @@ from relay.extras.ui import wording
 from relay.extras.ui.payloads import MAX_TEXT_BYTES
 from relay.extras.ui.rendering import as_json
 from relay.services.context import Client
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import get_endpoints
-from relay.services.receipts.diagnosis import Explanation
 from relay.services.receipts.excluded import ExcludedEndpointList, ExcludedEndpointShown, list_excluded_endpoints
+from relay.services.receipts.explanations import Explanation
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload_starts
 from relay.web.problems import ErrorCode, ProblemError, reject

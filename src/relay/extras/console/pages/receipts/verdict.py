@@ -18,7 +18,7 @@ from relay.extras.ui import wording
 from relay.extras.ui.payloads import escape_controls
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.wording import Status
-from relay.services.receipts.diagnosis import Explanation
+from relay.services.receipts.explanations import Explanation
 from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.wording.repairs import SkipRemedy
 from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn

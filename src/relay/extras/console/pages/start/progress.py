@@ -13,7 +13,7 @@ from relay.extras.console.requests import PageVisit
 from relay.services.context import Client
 from relay.services.credentials.tenant_models import TenantQuery
 from relay.services.credentials.tenants import list_tenants
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body

@@ -15,7 +15,7 @@ from relay.extras.console.pages.endpoints.view import short_address
 from relay.extras.console.requests import PageVisit
 from relay.extras.ui import wording
 from relay.services.endpoints.health import summarize_endpoints
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.source_links.fan_out import FanOut, read_fan_outs, routing_of_source
 from relay.services.sources.models import SourceShown
 

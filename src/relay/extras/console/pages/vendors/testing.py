@@ -14,7 +14,7 @@ from relay.extras.console.lists import form_errors
 from relay.extras.console.pages.endpoints.view import short_address
 from relay.extras.console.pages.vendors.routes import SOURCES, current_vendor
 from relay.extras.console.requests import PageVisit, page_endpoint
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.source_links.fan_out import MAX_HANDLERS, list_linked, list_sent_types
 from relay.services.parsing import parse_body
 from relay.services.sources.source_tests import SourceTest, SourceTested, send_source_test

@@ -20,7 +20,7 @@ from relay.extras.portal.services.outage import is_outage
 from relay.extras.ui import payloads
 from relay.extras.ui.previews import PREVIEW_BYTES, previews
 from relay.services.dead_letters.redrive import redrive_delivery
-from relay.services.endpoints.models import EndpointShown
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
 from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
 from relay.services.receipts.models import DeliveryShown, ReceiptShown

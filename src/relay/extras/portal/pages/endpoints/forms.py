@@ -23,7 +23,8 @@ from relay.extras.ui.rendering import as_json
 from relay.services.endpoints.credentials.aws import get_aws_identity
 from relay.services.endpoints.filters.models import FilterTested, FilterToTest
 from relay.services.endpoints.filters.service import try_filter
-from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import (
     change_endpoint,
     create_endpoint,
