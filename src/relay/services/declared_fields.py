@@ -19,13 +19,13 @@ def validated_type(option: Declaration) -> Any:  # noqa: ANN401 - a type built a
     if option.value_type is str:
         length = None if option.maximum is None else int(option.maximum)
         return Annotated[Text, Field(max_length=length), AfterValidator(without_nul)]
-    lowest = Field(gt=option.minimum, allow_inf_nan=False) if option.excludes_minimum else Field(ge=option.minimum)
-    return Annotated[option.value_type, lowest, Field(strict=True, le=option.maximum)]
+    lower_bound = Field(gt=option.minimum, allow_inf_nan=False) if option.excludes_minimum else Field(ge=option.minimum)
+    return Annotated[option.value_type, lower_bound, Field(strict=True, le=option.maximum)]
 
 
 def add_fields(model: type[M], fields: Mapping[str, Any], order: Iterable[str]) -> type[M]:
     """Return a subclass of the model with more fields. `order` lists all field names, both old and new."""
-    # Pydantic takes the order of the fields from the last base class.
+    # Pydantic takes the order of the fields from the last base class, so add a base that only lists their names.
     placeholders: dict[str, Any] = dict.fromkeys(order, (Any, ...))
     bases = (model, create_model("FieldOrder", **placeholders))
     return cast(

@@ -40,7 +40,10 @@ _DATA_IMAGE = re.compile(r"data:image/(?:png|jpeg|gif|webp|svg\+xml);base64,(?P<
 
 
 class PortalQuota(StrEnum):
-    """A kind of request that a customer's portal sessions can make only so often. Script tests count for any caller."""
+    """A kind of request that is rate limited for a customer's portal sessions.
+
+    The limits on script tests also apply to other callers.
+    """
 
     CHANGES = "changes"
     TEST_EVENTS = "test events"
@@ -86,7 +89,7 @@ class PortalSession:
 
 @dataclass(frozen=True, slots=True)
 class PortalSettings:
-    """Who may embed an organization's portal, and how it looks.
+    """The settings of an organization's portal: who may embed it, how it looks, and what customers can use.
 
     `frame_ancestors` holds origins that are safe to put in a header. `color` is `#rrggbb`. `logo` is a `data:` or
     `https:` URL: show it only in an `img` element, and allow `logo_source` in the page's `img-src`.

@@ -27,6 +27,7 @@ _ZERO_WIDTH = "\ufeff\u200b\u2060"
 
 _LINE_END = re.compile(r"\r\n?|\n")
 _PEM_BEGIN = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----")
+# The headers of an encrypted private key, such as `Proc-Type: 4,ENCRYPTED`. `DEK-Info` is the last one.
 _PEM_HEADER = re.compile(r"(Proc-Type|DEK-Info): [ -~]+")
 _BASE64 = re.compile(r"[A-Za-z0-9+/=]*")
 
@@ -78,7 +79,7 @@ def decode_text(data: bytes) -> str:
 
 
 def decode_script(data: bytes) -> str:
-    """Normalize line endings, so that a checkout on Windows does not make a new revision."""
+    """Decode a script with line feeds as line endings, so that a checkout on Windows does not make a new revision."""
     return decode_text(data).replace("\r\n", "\n").replace("\r", "\n")
 
 

@@ -27,22 +27,22 @@ from relay.domain.notices.subjects import Subject
 REMINDER_TIME = timedelta(days=1)
 
 MAX_NEWS = 3
-"""How often a problem's change of cause is reported within `REMINDER_TIME`."""
+"""The most notices that news about one problem causes within `REMINDER_TIME`."""
 
 RETURN_TIME = timedelta(days=1)
 """A problem has returned if it starts again within this time of its end."""
 
 SETTLE_TIMES = (timedelta(), timedelta(minutes=15), timedelta(hours=6))
-"""How long a problem must be over before that is reported, by the number of times that it has returned."""
+"""How long a problem must stay away before its end is reported, indexed by the number of times that it returned."""
 
 MEMORY_TIME = timedelta(days=7)
-"""How long an ended problem is remembered. Older evidence starts no problem."""
+"""How long an ended problem is remembered. Evidence that is older than this does not start a problem."""
 
 EXPIRY_WARNING_TIME = 2 * REMINDER_TIME
-"""Kept requests get reminders for this long before they expire, and unreported dead letters get a notice."""
+"""In this last period before they expire, kept requests cause reminders and unreported dead letters cause a notice."""
 
 _READ_TIME = timedelta(minutes=1)
-"""A check reads its subjects up to this long after its own time."""
+"""A check may read its subjects this much later than its `now`. Requests can expire in between."""
 
 
 class RateLimit(NamedTuple):
@@ -53,12 +53,12 @@ class RateLimit(NamedTuple):
 
     @property
     def burst_interval(self) -> timedelta:
-        """How long the limit takes to become full again after it allows one notice."""
+        """A notice is allowed once the time until the burst is fully refilled is at most this long."""
         return (self.burst - 1) * self.refill
 
     @property
     def test_interval(self) -> timedelta:
-        """The same for a test. Tests can use only half of the burst, so that they cannot delay a real notice."""
+        """Like `burst_interval`, for test notices. They get half of the burst, so they cannot delay a real notice."""
         return (self.burst // 2 - 1) * self.refill
 
 
@@ -77,18 +77,20 @@ class Problem:
     needs_confirmation: bool = False
     # The time of its newest evidence.
     latest: datetime | None = None
-    # If it is worse than its last notice said, it is reported again at once.
+    # Whether it is worse than its last notice said. If so, it is reported again at once.
     is_worse: bool = False
-    # Growth after the last notice causes a reminder. A problem that holds up events grows all the time.
+    # When it last grew. Growth after the last notice causes a reminder. A problem that holds up events always grows.
     grew_at: datetime | None = None
     cause: str | None = None
     # Whether a dead letter blocks later events.
     is_blocking: bool = False
     # If true, no notice is sent for now, because another problem's notice may cover this one.
     is_on_hold: bool = False
-    # The number of kept requests, when the first request or event expires, and whether earlier ones already have.
+    # The number of kept requests.
     kept: int = 0
+    # When the first kept request or event expires.
     expires_at: datetime | None = None
+    # Whether earlier ones have already expired.
     has_losses: bool = False
     # For dead letters: the start of the already reported outage that caused the latest one, if any.
     outage_since: datetime | None = None
@@ -123,9 +125,9 @@ class Report:
     ended_at: datetime | None = None
     cause: str | None = None
     is_blocking: bool = False
-    # When recent news about it was sent.
+    # The times of the recent notices that had news about it.
     news: tuple[datetime, ...] = ()
-    # The receipt of a notice that was sent to an endpoint, until it arrives.
+    # The receipt ID of the last notice, if that was sent to an endpoint and has not arrived yet.
     unconfirmed: UUID | None = None
     # These two are the problem's values at the last check.
     kept: int = 0
@@ -148,7 +150,8 @@ class Report:
         """
         kept, expires_at = (problem.kept, problem.expires_at) if problem else (0, None)
         was_due = self.expires_at is not None and self.expires_at <= now + _READ_TIME
-        expired = max(self.kept - kept, 1) if was_due and expires_at != self.expires_at else 0
+        has_oldest_expired = was_due and expires_at != self.expires_at
+        expired = max(self.kept - kept, 1) if has_oldest_expired else 0
         return replace(self, kept=kept, expires_at=expires_at, lost=self.lost + expired)
 
     def end_kind(self, finding: Finding) -> Kind:
@@ -160,7 +163,11 @@ class Report:
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """A recipient's reports by `Finding.key`. `suspected` has when each problem that `needs_confirmation` was found."""
+    """A recipient's reports, by `Finding.key`.
+
+    `suspected` has the time at which each problem that `needs_confirmation` was first found. `widespread_sent_at` is
+    the time of the last notice about a widespread failure, which affects many customers at once.
+    """
 
     reports: Mapping[str, Report] = field(default_factory=dict)
     suspected: Mapping[str, datetime] = field(default_factory=dict)
@@ -175,7 +182,7 @@ class Memory:
         return {key for key, report in self.reports.items() if report.ended_at is None or report.unconfirmed}
 
     def awaiting(self, keys: Collection[str], receipt: UUID | None) -> Memory:
-        """Record the notice that carries these reports."""
+        """Record that these reports wait for the notice with this receipt to arrive. None ends their wait."""
         changed = {key: replace(self.reports[key], unconfirmed=receipt) for key in keys}
         return replace(self, reports={**self.reports, **changed})
 
@@ -194,7 +201,10 @@ class Item(NamedTuple):
 
 
 class Review(NamedTuple):
-    """The items of the next notice, which all have one kind, and the memory to store once any notice is sent."""
+    """The items of the next notice, which all have one kind, and the new memory.
+
+    If there are items, store the memory only after their notice is sent.
+    """
 
     items: Sequence[Item]
     memory: Memory
@@ -207,16 +217,19 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
     """
     suspected = _suspected_since(findings, memory, now)
     reports = _recently_ended(memory, now)
+    # A `due` item can cause a notice. A `joining` item is only added to a notice that a due item causes.
     due, joining = [], []
     for finding in findings:
         problem, previous = finding.problem, memory.open_report(finding.key)
+        # A problem that needs confirmation is only as old as the first check that found it.
         age = timedelta() if problem is None else now - suspected.get(finding.key, problem.since)
         is_due = problem is not None and age >= problem.delay
         if previous is not None:
             previous = previous.counting_losses(problem, now)
             is_over = finding.is_over or (problem is None and previous.lost > 0)
             over_since = _over_since(previous, now, is_due=is_due, is_over=is_over)
-            reports[finding.key] = previous = replace(previous, over_since=over_since)
+            previous = replace(previous, over_since=over_since)
+            reports[finding.key] = previous
             if may_end and is_over and over_since and now >= over_since + previous.settle_time:
                 ending = replace(previous, sent_at=now, ended_at=now)
                 due.append(Item(previous.end_kind(finding), finding, ending, previous))
@@ -227,7 +240,7 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
             item = Item(problem.kind, finding, _new_report(problem, reports.get(finding.key), now), previous)
             if is_due:
                 due.append(item)
-            elif age >= problem.delay / 2:  # It is halfway to a notice of its own, so it joins one that is due anyway.
+            elif age >= problem.delay / 2:  # It is at least halfway to a notice of its own.
                 joining.append(item)
     items = _most_urgent(due, joining)
     reports |= {item.finding.key: item.report for item in items}
@@ -253,7 +266,10 @@ def _recently_ended(memory: Memory, now: datetime) -> dict[str, Report]:
 
 
 def _over_since(previous: Report, now: datetime, *, is_due: bool, is_over: bool) -> datetime | None:
-    """Return when a reported problem was first found to be over. Only a return that is due resets that time."""
+    """Return when a reported problem was first found to be over.
+
+    If the problem comes back, that time is cleared only once the problem has lasted for its `delay` (`is_due`).
+    """
     if is_due:
         return None
     if previous.over_since is None and is_over:
@@ -274,9 +290,11 @@ def _share_a_notice(item: Item, other: Item) -> bool:
 
 
 def _needs_repeating(problem: Problem, last: Report, now: datetime) -> bool:
+    """Return whether an open problem that was already reported needs another notice."""
     has_news = _is_news(problem, last) and len(last.recent_news(now)) < MAX_NEWS
     expires_soon = problem.kept and problem.expires_at and problem.expires_at <= now + EXPIRY_WARNING_TIME
-    return problem.is_worse or has_news or last.needs_reminder(now, now if expires_soon else problem.grew_at)
+    grew_at = now if expires_soon else problem.grew_at  # A coming expiry counts as growth, so that it gets reminders.
+    return problem.is_worse or has_news or last.needs_reminder(now, grew_at)
 
 
 def _is_news(problem: Problem, last: Report) -> bool:

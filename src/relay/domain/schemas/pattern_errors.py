@@ -1,7 +1,7 @@
 """Find out why the schema compiler rejected a regular expression, because its error gives no reason.
 
-Nothing here decides whether a pattern is valid. The `compiles` argument asks the compiler about a smaller pattern. JSON
-Schema's patterns use JavaScript's syntax, ECMA-262.
+Nothing here decides whether a pattern is valid. The `compiles` argument returns whether the compiler accepts a pattern,
+and is called with parts or smaller versions of the rejected one. JSON Schema uses JavaScript's syntax, ECMA-262.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Callable
 TOO_LARGE = "the pattern is too large when compiled; use maxLength instead of a large repetition count"
 
 _ESCAPES = re.compile(r"(?P<unchecked>\\[pPu]\{[^{}]*\}|\\0[0-9]+|\\[aZ])|\\.", re.DOTALL)
-"""Any escape. The group `unchecked` has those that `_syntax_error` cannot check."""
+"""Any escape. The group `unchecked` has those that Python's parser cannot check, so the compiler checks them."""
 
 # The parts that can compile to something large: Unicode properties such as \p{L}, and counts such as {1,5000}. Other
 # escapes match too, so that they are skipped.

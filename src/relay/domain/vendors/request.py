@@ -22,8 +22,9 @@ from relay.domain.vendors.compression import UnreadableBody, decompress
 MAX_FORM_FIELDS = 1_000
 MAX_BROKEN_ESCAPES = 1_000
 MAX_FIELD_BYTES = 1024 * 1024
-"""A longer value is no type, ID, subject or key. It counts as absent, because decoding can multiply its size."""
+"""A longer field counts as absent. It cannot be a type, ID, subject or key, and decoding could multiply its size."""
 
+# `type_from` cannot name a form field whose name is longer. A character takes up to 4 bytes in UTF-8.
 _MAX_NAME_BYTES = 4 * MAX_TYPE_FROM_LENGTH
 _UNQUOTE_BYTES = 64 * 1024
 
@@ -43,13 +44,14 @@ class QueryParameter:
 
 
 Place = TypeFrom | QueryParameter
+"""The location of a value in a request. A `TypeFrom` names a header or a body field."""
 
 
 class VendorRequest:
     """A request to an ingest URL. `headers` are as in ASGI.
 
     `url` includes the query. It must be the whole public URL if the provider signs it.
-    `header_names` has the names as they were spelled, as far as that is known.
+    `header_names` has the headers' names in their original case, if that is known.
     """
 
     __slots__ = (
@@ -76,9 +78,9 @@ class VendorRequest:
         self.header_names = header_names
         self.method = method
         self.url = url
-        # `body` is what a signature covers, and fields are read from `_content`. They differ only after `compressed`.
+        # A signature covers `body`, and fields are read from `_content`. They differ only in a result of `compressed`.
         self.body = self._content = body
-        self._compressed: bytes | None = None
+        self._compressed: bytes | None = None  # The body as it arrived, if it was decompressed.
         # Whether the body has a `Content-Encoding` that Relay could not undo.
         self.is_encoded = False
         self._headers = dict(headers)
@@ -104,7 +106,10 @@ class VendorRequest:
         return readable
 
     def compressed(self) -> VendorRequest | None:
-        """Return the request with its compressed body, if it had one, to verify those bytes. Fields stay readable."""
+        """Return a copy with the body as it arrived, or None if the body was not decompressed.
+
+        Use it to verify a signature of the compressed bytes. Its fields are still read from the decompressed body.
+        """
         if self._compressed is None:
             return None
         original = copy(self)
@@ -155,22 +160,25 @@ class VendorRequest:
         return value.decode() if value.lstrip(b"-")[:1].isdigit() else ""
 
     def _value(self, path: tuple[str, ...]) -> msgspec.Raw | bytes:
-        """Return a JSON value as `Raw`, or a form's value as bytes."""
+        """Return a JSON value as `Raw`, or a form's value as bytes. The result is empty if there is no such value."""
         parent, step = path[:-1], path[-1]
         container = self._containers.get(parent)
         if container is None:
             if parent:
                 value = self._value(parent)
-                container = (_try_json(value) if isinstance(value, msgspec.Raw) else None) or {}
+                opened = _try_json(value) if isinstance(value, msgspec.Raw) else None
+                container = opened or {}
             else:
                 container = self._parse_body()
             self._containers[parent] = container
         try:
+            # A form has only top-level fields.
             return child(container, step) or (b"" if parent else self._form.get(step, b""))
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):  # A wide container is decoded only now.
-            return b""
+        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+            return b""  # A container with many children is decoded only when a child is read.
 
     def _parse_body(self) -> Container:
+        """Return the body's top-level JSON container. For a plain form, fill `_form` and return an empty one."""
         # JSON comes first because some senders, such as curl, label it as a form.
         content = self._content.removeprefix(BOM_UTF8)
         container = _parse_json(content)
@@ -193,22 +201,26 @@ def parse_form(text: bytes) -> list[tuple[bytes, bytes]] | None:
 
 
 def _unquote(text: bytes, start: int, end: int) -> bytes:
+    """Decode the `+` signs and percent escapes in `text[start:end]`."""
     if end - start > _UNQUOTE_BYTES:
-        # Each replacement below makes a copy, so a long value is halved, outside of an escape.
+        # Each replacement below makes a copy, so a long value is decoded in halves.
         middle = (start + end) // 2
+        # If that would split an escape, which has 3 bytes, split after it.
         middle = max(middle, text.find(b"%", middle - 2, middle) + 3)
         return _unquote(text, start, middle) + _unquote(text, middle, end)
-    # Twilio's forms are decoded before verification, and urllib loops over escapes in Python. Quoted-printable has the
-    # same escapes with `=`, and a decoder in C.
+    # This must be fast, because Twilio's forms are decoded before verification. urllib loops over escapes in Python.
+    # Quoted-printable has a decoder in C, and the same escapes with `=` in place of `%`.
     return a2b_qp(text[start:end].replace(b"+", b" ").replace(b"=", b"=3D").replace(b"%", b"="))
 
 
 def _parse_json(text: bytes) -> Container:
     container = _try_json(text)
     if container is None and rb"\u" in text and b"\0" not in text:
-        # JSON allows half of a surrogate pair, as in a truncated emoji, but msgspec does not. Read those as plain text.
-        # NUL, which JSON never contains, stands in for an escaped backslash.
-        text = text.replace(rb"\\", b"\0").replace(rb"\ud", b"\0ud").replace(rb"\uD", b"\0uD").replace(b"\0", rb"\\")
+        # JSON allows half of a surrogate pair, as in a truncated emoji, but msgspec does not. So double the backslash
+        # of each `\ud` escape, which makes it plain text. Valid JSON has no NUL, so NUL stands in for `\\` meanwhile.
+        text = text.replace(rb"\\", b"\0")
+        text = text.replace(rb"\ud", b"\0ud").replace(rb"\uD", b"\0uD")
+        text = text.replace(b"\0", rb"\\")
         container = _try_json(text)
     return container or {}
 

@@ -1,6 +1,10 @@
 """The smallest event that each vendor's handlers can parse. It has the vendor's structure, but no realistic data.
 
-`sample_request` adds the type and the ID where the provider reads them, and fills in the `$` placeholders.
+`sample_request` adds the type and the ID where the provider reads them, and fills in the `$` placeholders:
+
+- `$id` is a unique UUID, and `$hex` is the same without hyphens.
+- `$time` is the current time in RFC 3339, and `$seconds` is the same in Unix seconds.
+- `$resource` is the type without its last part or a leading `customer.`. `$subtype` is the type without its first part.
 """
 
 from __future__ import annotations
@@ -38,10 +42,14 @@ def _woocommerce_headers(topic: str) -> Mapping[str, str]:
 
 
 def _stripe_thin_body(event_type: str) -> str | None:
-    """Return a thin event for a type that starts with an API version. It names its object instead of containing it."""
+    """Return a Stripe "thin event" if the type starts with an API version, or else None.
+
+    A thin event names its object instead of containing it.
+    """
     version, _, name = event_type.partition(".")
     if version not in ("v1", "v2"):
         return None
+    # For example, the resource of "v2.core.account[identity].updated" is "core.account".
     resource = (name.rpartition(".")[0] or name).partition("[")[0]
     if version == "v1":
         resource = resource.removeprefix("customer.")

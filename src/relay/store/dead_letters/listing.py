@@ -1,9 +1,12 @@
 """List and group dead letters, and select them for bulk operations.
 
 Dead deliveries and unrouted events, which matched no routing rule, appear in one list. A cursor holds a delivery's ID
-or an unrouted event's receipt ID. The scans collect the latter in a set called `unrouted`, to tell the two apart.
+or an unrouted event's receipt ID. To tell them apart, the scans add each such receipt ID to a set called `unrouted`.
 
-Each page comes from one snapshot. Discarded and re-driven dead letters are excluded.
+A scan reads a batch of `window` rows from an index, and then applies the filters. `scan_page` repeats the scan until
+the page is full or it has read its last batch. Each page comes from one snapshot.
+
+Discarded and re-driven dead letters are excluded.
 """
 
 from __future__ import annotations
@@ -40,7 +43,7 @@ MAX_COUNTED_PER_GROUP = 10_000
 Counting millions of dead letters would be slow, because PostgreSQL must fetch each unvacuumed row from the table.
 """
 
-_FIRST = UUID(int=0)
+_NIL_ID = UUID(int=0)  # It sorts before every real ID.
 
 
 class DeadLetterCursor(NamedTuple):
@@ -51,6 +54,7 @@ class DeadLetterCursor(NamedTuple):
 
 
 DEAD_NEWEST = DeadLetterCursor(datetime.max.replace(tzinfo=UTC), UUID(int=(1 << 128) - 1))
+"""The cursor for the first page of the list, which is newest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +94,7 @@ class GroupCursor(NamedTuple):
     reason: str
 
 
-FIRST_GROUP = GroupCursor(_FIRST, DeadReason.EXHAUSTED)
+FIRST_GROUP = GroupCursor(_NIL_ID, DeadReason.EXHAUSTED)
 """The cursor for the first page of the dead-letter summary, which starts with events that matched no routing rule."""
 
 
@@ -112,7 +116,7 @@ class DeadLetterGroup:
 
     @property
     def cursor(self) -> GroupCursor:
-        return GroupCursor(self.endpoint_id or _FIRST, self.reason)
+        return GroupCursor(self.endpoint_id or _NIL_ID, self.reason)
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,7 +176,7 @@ class DeadLetters:
         async with self._database.snapshot() as connection:
 
             async def scan(
-                start: DeadLetterCursor, window: int, most: int
+                start: DeadLetterCursor, window: int, max_matches: int
             ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
                 (row,) = await on(connection).fetch(
                     "walk_dead_letters_of_all",
@@ -181,7 +185,7 @@ class DeadLetters:
                     before_id=start.id,
                     since=filters.since or MIN_TIME,
                     window=window,
-                    limit=most,
+                    limit=max_matches,
                     consumer=filters.consumer,
                     reason=filters.reason,
                     receipt=filters.receipt,
@@ -201,6 +205,7 @@ class DeadLetters:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:
             unrouted = await on(connection).fetch_one("group_unrouted", tenant, self._max_per_group)
+            # The extra row shows whether there is another page.
             rows = await on(connection).fetch(
                 "group_dead_letters", tenant, *after, limit + 1, self._max_counted, self._max_per_group
             )
@@ -231,16 +236,16 @@ async def pick(
     """
     endpoints = await endpoints_named(connection, tenant, filters.consumer)
     unrouted: set[UUID] = set()
-    first = DeadLetterCursor(filters.since or MIN_TIME, _FIRST)
+    earliest = DeadLetterCursor(filters.since or MIN_TIME, _NIL_ID)
     if filters.receipt is not None:
         cursors = await _find_for_receipt(connection, tenant, filters, endpoints, unrouted, redrivable)
-        start = after or first
+        start = after or earliest
         page = _first_page([cursor for cursor in cursors if cursor > start], limit)
     else:
-        scan = _pick_scan(
-            connection, tenant, filters, _pick_statement(tenant, filters, endpoints, redrivable), unrouted
-        )
-        page = await scan_page(scan, max(first, after or first), limit, windows)
+        statement = _pick_statement(tenant, filters, endpoints, redrivable)
+        scan = _pick_scan(connection, tenant, filters, statement, unrouted)
+        start = max(earliest, after or earliest)
+        page = await scan_page(scan, start, limit, windows)
     return BulkSelection(
         deliveries=tuple(cursor.id for cursor in page.items if cursor.id not in unrouted),
         unrouted=tuple(cursor.id for cursor in page.items if cursor.id in unrouted),
@@ -249,11 +254,11 @@ async def pick(
 
 
 def _not_after(cursor: DeadLetterCursor, until: datetime | None) -> DeadLetterCursor:
-    return cursor if until is None else min(cursor, DeadLetterCursor(until, _FIRST))
+    return cursor if until is None else min(cursor, DeadLetterCursor(until, _NIL_ID))
 
 
-def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
-    """Return the statement arguments that select the event types that `rules` match, or all types without rules."""
+def _routing_arguments(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
+    """Return the statement arguments that select the event types that `rules` match, or all types if it is None."""
     if rules is None:
         return {"routes_all": True, "routed_types": [], "routed_like": [], "source_routes": None}
     routes = {
@@ -265,6 +270,7 @@ def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
             for_any_source.append(match)
         else:
             by_source.append({"source": source, "exact": match.exact, "pattern": match.like})
+    # A match has an `exact` type, an SQL `like` pattern, or neither if it accepts every type.
     exact = [match.exact for match in for_any_source if match.exact is not None]
     wildcards = [match.like for match in for_any_source if match.like is not None]
     return {
@@ -278,15 +284,16 @@ def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
 def _pick_statement(
     tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
 ) -> tuple[str, dict[str, Any]]:
+    """Choose the statement for a bulk selection, and return its name and extra arguments."""
     # A re-drive skips removed endpoints, events from outside an endpoint's source, and events that still have no route.
     common = {"skip_removed": redrivable is not None}
     if endpoints is not None:
         return "pick_dead_letters_of_consumer", {**common, "endpoints": endpoints, "reason": filters.reason}
     if filters.reason is DeadReason.NO_ROUTE:
-        return "pick_unrouted", _routable(tenant, redrivable)
+        return "pick_unrouted", _routing_arguments(tenant, redrivable)
     if filters.reason is not None:
         return "pick_dead_letters_of_reason", {**common, "reason": filters.reason}
-    return "pick_dead_letters", {**common, **_routable(tenant, redrivable)}
+    return "pick_dead_letters", {**common, **_routing_arguments(tenant, redrivable)}
 
 
 def _pick_scan(
@@ -381,7 +388,7 @@ async def _find_for_receipt(
 ) -> list[DeadLetterCursor]:
     """Return the cursors of all of a receipt's matching dead letters, oldest first."""
     match = type_match(filters.type)
-    first, last = ids.delivery_range(filters.receipt or _FIRST)
+    first, last = ids.delivery_range(filters.receipt or _NIL_ID)
     rows = await on(connection).fetch(
         "find_dead_letters_of_receipt",
         tenant=tenant,
@@ -392,7 +399,7 @@ async def _find_for_receipt(
         reason=filters.reason,
         skip_removed=redrivable is not None,
         **match.arguments(),
-        **_routable(tenant, redrivable),
+        **_routing_arguments(tenant, redrivable),
     )
     unrouted.update(row["id"] for row in rows if not row["delivery"])
     since, until = filters.since or MIN_TIME, filters.until or DEAD_NEWEST.at
@@ -406,11 +413,14 @@ def _first_page(cursors: Sequence[DeadLetterCursor], limit: int) -> Page[DeadLet
 def _parse_window(
     row: asyncpg.Record | None, unrouted: set[UUID]
 ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-    """Return the cursor at the end of a batch, or None at the end of the list, and the cursors of its matches."""
+    """Return the cursor at which a batch ended, and the cursors of its matches. Add unrouted events to `unrouted`.
+
+    The first value is None if the batch reached the end of the list. The row has the matches as parallel arrays.
+    """
     assert row is not None, "expected one row, got none"
-    unrouted.update(
-        row_id for row_id, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery
-    )
+    for row_id, is_delivery in zip(row["ids"], row["deliveries"], strict=True):
+        if not is_delivery:
+            unrouted.add(row_id)
     batch_end = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
     return batch_end, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
 
@@ -418,6 +428,7 @@ def _parse_window(
 async def _load(
     connection: Connection, tenants: set[str], cursors: Sequence[DeadLetterCursor], unrouted: set[UUID]
 ) -> tuple[DeadLetter, ...]:
+    """Read the dead letters that the cursors point to, in the same order."""
     deliveries = [cursor.id for cursor in cursors if cursor.id not in unrouted]
     receipts = [cursor.id for cursor in cursors if cursor.id in unrouted]
     loaded: dict[UUID, DeadLetter] = {}
@@ -426,11 +437,11 @@ async def _load(
         loaded |= {letter.cursor.id: letter for letter in letters}
     if receipts:
         rows = await on(connection).fetch("show_unrouted", tenants, receipts)
-        loaded |= {row["receipt_id"]: _no_route(row) for row in rows}
+        loaded |= {row["receipt_id"]: _unrouted_letter(row) for row in rows}
     return tuple(loaded[cursor.id] for cursor in cursors)
 
 
-def _no_route(row: asyncpg.Record) -> DeadLetter:
+def _unrouted_letter(row: asyncpg.Record) -> DeadLetter:
     return DeadLetter(
         **dict(row),
         delivery_id=None,

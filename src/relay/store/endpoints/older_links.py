@@ -1,4 +1,4 @@
-"""Give the endpoints that 0.4.0 or earlier wrote the source that their settings imply.
+"""Set the `source` of endpoints that were written by 0.4.0 or earlier, if their settings imply one.
 
 An endpoint's link is its `source` option, which limits it to that source's events. An older endpoint implies a link by
 naming a source in its filter or metadata, or by signing with a vendor source's secret. It is unchecked until this
@@ -48,14 +48,14 @@ _TOO_COMPLEX = "got no source, because its filter has too many conditions. Set i
 
 
 def _log(tenant: str, endpoint_id: UUID | None, detail: str) -> None:
-    shown_id = endpoint_id and ids.write(ids.ENDPOINT, endpoint_id)
+    shown_id = None if endpoint_id is None else ids.write(ids.ENDPOINT, endpoint_id)
     logger.warning(
         "endpoint_source_migrated", extra={"fields": {"tenant": tenant, "endpoint_id": shown_id, "detail": detail}}
     )
 
 
 async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str], None]) -> None:
-    """Check every endpoint that may be a handler. `warn` names each one that its owner must review."""
+    """Check every endpoint that may be a handler. Call `warn` for each one that its owner must review."""
     async for tenant in SecretCopies(database, vault).tenants(unchecked=True):
         await check_tenant(database, vault, tenant, warn)
 
@@ -63,9 +63,13 @@ async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str]
 async def check_tenant(
     database: Database, vault: Vault, tenant: str, warn: Callable[[str], None] | None = None
 ) -> None:
-    """Check a tenant's endpoints. Those that neither name a source nor hold its secret take one write per page."""
+    """Check a tenant's endpoints.
+
+    An endpoint that neither names a source nor has a source's secret needs no check of its own. One statement marks all
+    such endpoints of a page as checked.
+    """
     copies = SecretCopies(database, vault)
-    vendors = _readable(await database.fetch("list_vendor_secrets", tenant), vault)
+    vendors = _decrypted_vendors(await database.fetch("list_vendor_secrets", tenant), vault)
     if vendors is None:
         warn = warn or partial(_log, tenant, None)
         warn(f"The tenant {tenant} {_UNREADABLE}")
@@ -73,10 +77,11 @@ async def check_tenant(
     async for page in copies.pages(tenant):
         unchecked = [row for row in page if not row["is_link_checked"]]
         unrelated = {}  # The revisions of the endpoints that imply no link.
-        await copies.mark_page(unchecked, vendors)
+        await copies.mark_page(unchecked, vendors)  # Records which of their secrets are copies of a source's secret.
         for row in unchecked:
             secret = readable_secret(vault, row["ciphertext"])
-            if row["names_source"] or secret is None or held_sources(row["url"], secret, vendors):
+            may_imply_link = row["names_source"] or secret is None or held_sources(row["url"], secret, vendors)
+            if may_imply_link:
                 await check_endpoint(database, vault, tenant, row["id"], warn)
             else:
                 unrelated[row["id"]] = row["revision"]
@@ -87,13 +92,17 @@ async def check_tenant(
 async def check_endpoint(
     database: Database, vault: Vault, tenant: str, endpoint_id: UUID, warn: Callable[[str], None] | None = None
 ) -> None:
+    """Store the link that an unchecked endpoint implies, and mark it as checked.
+
+    If a secret is unreadable or the new filter would be too large, warn and leave the endpoint unchecked.
+    """
     warn = warn or partial(_log, tenant, endpoint_id)
     async with database.transaction() as connection:
         row = await on(connection).fetch_one("lock_endpoint", tenant, endpoint_id)
         if row is None or row["is_link_checked"]:
             return
         label = f"The endpoint {row['name']} ({ids.write(ids.ENDPOINT, endpoint_id)} in {tenant})"
-        vendors = _readable(await on(connection).fetch("list_vendor_secrets", tenant), vault)
+        vendors = _decrypted_vendors(await on(connection).fetch("list_vendor_secrets", tenant), vault)
         (stored,) = await on(connection).fetch("get_secrets", [row["secret_id"]])
         secret = readable_secret(vault, stored["ciphertext"])
         if secret is None or vendors is None:
@@ -104,15 +113,17 @@ async def check_endpoint(
         if new != old and not _has_valid_filter(new):
             warn(f"{label} {_TOO_COMPLEX}")
             return
-        narrowed = None if new.filter == old.filter else json.dumps(new.filter)
-        await on(connection).execute("set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor, narrowed)
-        if new != old:
+        new_filter = None if new.filter == old.filter else json.dumps(new.filter)
+        await on(connection).execute(
+            "set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor, new_filter
+        )
+        if new != old:  # Make the gateways reload the endpoint's routing rule.
             await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
-    if warning := _describe(old, new, handled_sources(old, secret, vendors)):
+    if warning := _owner_warning(old, new, handled_sources(old, secret, vendors)):
         warn(f"{label} {warning}")
 
 
-def _readable(sources: Sequence[asyncpg.Record], vault: Vault) -> Vendors | None:
+def _decrypted_vendors(sources: Sequence[asyncpg.Record], vault: Vault) -> Vendors | None:
     """Return the vendor sources, or None if one of their secrets cannot be decrypted."""
     vendors = read_vendor_secrets(sources, vault)
     for source in sources:
@@ -139,18 +150,20 @@ def _relinked(old: EndpointConfig, secret: Secret, vendors: Vendors) -> Endpoint
     return replace(old, sign_as_vendor=False) if has_other_secret else old
 
 
-def _describe(old: EndpointConfig, new: EndpointConfig, held: list[str]) -> str | None:
-    """Return a warning for the endpoint's owner, if one is needed. `held` names the sources that have its secret."""
-    if new.source not in (old.source, filtered_source(old)):
+def _owner_warning(old: EndpointConfig, new: EndpointConfig, handled: list[str]) -> str | None:
+    """Return a warning for the endpoint's owner, if needed. `handled` has the sources whose handler it is."""
+    is_newly_limited = new.source not in (old.source, filtered_source(old))
+    if is_newly_limited:
         return (
             f"signs with the secret of the source {new.source}, so it now gets only that source's events. "
             "Add another endpoint for any other events that it needs."
         )
     if new.filter != old.filter:
         return (
-            f"signs with the secret that {' and '.join(sorted(held))} share, so a new filter limits it to them. "
+            f"signs with the secret that {' and '.join(sorted(handled))} share, so a new filter limits it to them. "
             "An edit can remove a filter, so give each source its own endpoint."
         )
+    # The metadata key `SECRET_SOURCE` names a source whose secret the endpoint was meant to follow. It has no effect.
     if not new.sign_as_vendor and (name := old.metadata.get(SECRET_SOURCE)):
         return f"will not follow the secret of the source {name}. If it should, set its source and sign_as_vendor."
     return None

@@ -22,8 +22,10 @@ MAX_MERGED = 25_000
 class AllTenantsScan:
     """Scans batches of receipts for `scan_page`, from newer ones down to the receipt `first`.
 
-    `customers` is None unless the organization has few. The scan collects the `tenants` of its matches, and their
-    `endpoints` that have the name in the filter.
+    `customers` lists the organization's customers if it has only a few, and is None otherwise.
+
+    The scan fills two sets. `tenants` gets the tenants of the matches. `endpoints` gets those tenants' endpoints that
+    have the name in `filters.consumer`.
     """
 
     connection: Connection
@@ -62,6 +64,7 @@ class AllTenantsScan:
         return [row["id"] for row in rows]
 
     def _choose_index(self, window: int) -> tuple[str, dict[str, Any]]:
+        """Return the name and extra arguments of the statement that reads the narrowest index."""
         if self.filters.event_id is not None:
             return "candidate_receipts_of_event", {"organization": self.organization, **self.filters.event_arguments()}
         if self.customers is None:

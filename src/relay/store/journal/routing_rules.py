@@ -31,7 +31,7 @@ _FIRST = UUID(int=0)
 class RoutingSnapshot:
     """The routing configuration and its version numbers.
 
-    `partitions` maps tenants other than customers to journal partitions.
+    `partitions` has the journal partition of each tenant that is not a customer.
 
     `mark` is a UUID that identifies this version of the rules, because a failover can cause a version number to be
     reused. It is None until the rules first change. `credentials_mark` does the same for the credentials version, which
@@ -51,7 +51,7 @@ async def snapshot(
     """Return the current routing rules. If `known` is given, try to load only the changes since that snapshot."""
     found = None if known is None else await _apply_changes(database, known)
     while found is None:
-        # Applying the changes since the first page makes the paged read consistent.
+        # The rules can change between two pages. Applying those changes afterward makes the result consistent.
         found = await _apply_changes(database, await _load_all(database, page_size))
     return found
 
@@ -72,9 +72,10 @@ def read_rule(
     filters_source = False
     if source is not None and filter_text is not None:
         stored = json.loads(filter_text)
-        own = own_filter(stored, source)
-        filters_source = own == stored  # No condition was added, so the user's own filter names the source.
-        filter_text = json.dumps(own) if own else None
+        users_filter = own_filter(stored, source)
+        # If no condition was added, the user's own filter already names the source.
+        filters_source = users_filter == stored
+        filter_text = json.dumps(users_filter) if users_filter else None
     return Rule(
         endpoint,
         name,
@@ -89,6 +90,7 @@ def read_rule(
 
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     """Load all rules in pages. The version numbers are read first, so the pages may include later changes."""
+    # Without known versions, this returns the current versions and the partitions of all top-level tenants.
     row = await database.fetch_one("changed_rules", None, None, None, None)
     assert row is not None, "the first migration creates the versions row"
     rules: list[Rule] = []
@@ -99,7 +101,7 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     while row_count == page_size:
         page = await database.fetch("list_rules", after, page_size)
         for endpoint, tenant, name, event_types, filter_text, channels, source in page:
-            if event_types is None:
+            if event_types is None:  # The endpoint has no rule, as when it was removed.
                 continue
             patterns = tuple(event_types)
             patterns = interned_patterns.setdefault(patterns, patterns)
@@ -123,7 +125,7 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
         return None
     changed, removed = [], []
     for id_text, tenant, name, patterns, filter_text, channels, source in _CHANGES.decode(row["changes"] or "[]"):
-        # Queries return this UUID subclass too. It is hashed and encoded for each event without calling Python code.
+        # This is asyncpg's UUID subclass, which queries also return. Each event hashes and encodes it, which runs in C.
         endpoint = pgproto.UUID(id_text)
         if patterns is None:  # The endpoint no longer has a rule.
             removed.append((tenant, endpoint))
@@ -136,6 +138,7 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
 
 
 def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> SharedMap[str, int]:
+    """Apply `tenants`, a JSON object with each changed tenant's partition. A null partition removes the tenant."""
     return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 

@@ -1,4 +1,4 @@
-"""Read the present state of everything that a notice can be about.
+"""Read the current state of everything that a notice can be about.
 
 In this module, a subject is an endpoint or a source that may have a problem. A suspect is a tenant with such subjects.
 """
@@ -27,7 +27,7 @@ _WATCH_BATCH = 500
 
 
 class TenantToCheck(NamedTuple):
-    """A tenant that may be due a notice about these endpoints and sources. `owner` is its top-level tenant."""
+    """A tenant that may need a notice about these endpoints and sources. `owner` is its top-level tenant."""
 
     owner: str
     tenant: str
@@ -41,7 +41,10 @@ class ProblemStore:
         self._database = database
 
     async def suspects(self, operators: Collection[str]) -> list[TenantToCheck]:
-        """Return the suspects, ordered by owner. They include the `operators` tenants that have recipients."""
+        """Return the suspects, ordered by owner.
+
+        A tenant in `operators` is included even without subjects, if it has recipients for notices.
+        """
         return await self._database.fetch(
             "find_suspects", MEMORY_TIME, BACKLOG_AGE, list(operators), into=TenantToCheck
         )
@@ -49,7 +52,7 @@ class ProblemStore:
     async def watch(
         self, subjects: Mapping[str, Collection[UUID]], batch: int = _WATCH_BATCH
     ) -> dict[str, WatchedTenant]:
-        """Return each tenant with those of its subjects that still exist."""
+        """Read the state of the tenants in `subjects`, and of those of their subjects that still exist."""
         # These parallel lists pair each subject with the tenant that watches it.
         viewers: list[str] = []
         subject_ids: list[UUID] = []
@@ -59,8 +62,12 @@ class ProblemStore:
         tenants: dict[str, WatchedTenant] = {}
         # Run once even without subjects, to read the tenants themselves.
         for start in range(0, max(len(subject_ids), 1), batch):
-            part = viewers[start : start + batch], subject_ids[start : start + batch]
-            for row in await self._database.fetch("watch_tenants", list(subjects), *part, BACKLOG_AGE, BACKLOG_WINDOW):
+            batch_viewers, batch_ids = viewers[start : start + batch], subject_ids[start : start + batch]
+            rows = await self._database.fetch(
+                "watch_tenants", list(subjects), batch_viewers, batch_ids, BACKLOG_AGE, BACKLOG_WINDOW
+            )
+            # Each batch returns every tenant, with only that batch's subjects.
+            for row in rows:
                 new = msgspec.json.decode(row[0], type=WatchedTenant)
                 old = tenants.get(new.id, WatchedTenant(new.id))
                 tenants[new.id] = replace(
@@ -80,7 +87,7 @@ class ProblemStore:
         }
 
     async def count_unrouted(self, tenant: str) -> tuple[int, int]:
-        """Return the number of unrouted events, and how many of the latest named no customer."""
+        """Return the number of unrouted events, and how many of the latest ones were sent without naming a customer."""
         (row,) = await self._database.fetch("count_unrouted_events", tenant, MAX_COUNTED)
         return row["events"], row["without_customer"]
 
@@ -95,11 +102,11 @@ def _retries_until(row: asyncpg.Record, default: RetryPolicy) -> datetime | None
     try:
         policy = with_vendor_policy(default, json.loads(row["retry"] or "{}"))
         policy = event_policy(policy, [VENDOR_MARK] if row["is_vendor_event"] else [])
-        seconds = remaining_delays(policy, row["next_attempt"])
+        remaining_seconds = remaining_delays(policy, row["next_attempt"])
     except (AttributeError, KeyError, TypeError):  # The dispatcher reports an unusable `retry`.
         return None
     due_at: datetime = row["due_at"]
-    if not seconds:
+    if not remaining_seconds:
         return due_at
     next_attempt_at: datetime = max(due_at, row["checked_at"])
-    return next_attempt_at + timedelta(seconds=seconds)
+    return next_attempt_at + timedelta(seconds=remaining_seconds)

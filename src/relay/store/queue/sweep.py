@@ -10,9 +10,10 @@ from relay.store.queue.scans import FIRST_ENDPOINT
 
 
 class Sweep:
-    """A statement that takes a batch size and an endpoint ID, and handles the deliveries of the following endpoints.
+    """Runs a maintenance statement in batches, and remembers the endpoint at which the last batch ended.
 
-    Each row has an `endpoint_id`. It stands for one delivery, unless it has a number of `deliveries`.
+    The statement takes a batch size and an endpoint ID, and handles the deliveries of the endpoints after that ID. Each
+    row that it returns has an `endpoint_id`. A row counts as one delivery, unless its `deliveries` column has a count.
     """
 
     def __init__(self, database: Database, statement: str) -> None:
@@ -21,19 +22,19 @@ class Sweep:
         self._after = FIRST_ENDPOINT
 
     async def next_batch(self, batch: int) -> list[asyncpg.Record]:
-        """Continue after the last endpoint of the previous batch, and start over if that leaves the batch short."""
+        """Handle the next `batch` deliveries. If too few remain, fill the batch by wrapping around to the start."""
         statement, after = self._statement, self._after
         async with self._database.connection() as connection:
             rows = last_read = await on(connection).fetch(statement, batch, after)
-            if after != FIRST_ENDPOINT and _count(rows) < batch:
-                last_read = await on(connection).fetch(statement, batch - _count(rows), FIRST_ENDPOINT)
+            if after != FIRST_ENDPOINT and _delivery_count(rows) < batch:
+                last_read = await on(connection).fetch(statement, batch - _delivery_count(rows), FIRST_ENDPOINT)
                 rows = rows + last_read
-        if last_read and _count(rows) >= batch:
+        if last_read and _delivery_count(rows) >= batch:
             self._after = max(row["endpoint_id"] for row in last_read)
         else:
             self._after = FIRST_ENDPOINT
         return rows
 
 
-def _count(rows: list[asyncpg.Record]) -> int:
+def _delivery_count(rows: list[asyncpg.Record]) -> int:
     return sum(row.get("deliveries", 1) for row in rows)

@@ -8,8 +8,8 @@ PostgreSQL wakes every listener for every notification, so only one dispatcher l
 advisory lock, and is called the first responder.
 
 The other dispatchers are backups. After a wake-up, each stops listening for `BACKUP_SECONDS` and then scans the queue.
-It finds deliveries if the first responder is busy, slow or gone. While wake-ups keep coming and its scans find nothing,
-the pause doubles.
+The scan finds deliveries if the first responder is busy, slow or gone. While wake-ups keep coming and a backup's scans
+find nothing, its pause doubles.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ class WakeupListener:
     ) -> None:
         self._dsn = dsn
         self._name = name
-        self._quiet_seconds = quiet_seconds
+        self._ping_interval_seconds = quiet_seconds
         self._ping_timeout_seconds = ping_timeout_seconds
         self._connect_seconds = connect_seconds
 
@@ -114,12 +114,12 @@ class WakeupListener:
                     # Deliveries may have become due while this connection was not listening.
                     on_wakeup(())
                     listening_since = clock()
-                    while not await _is_set(interrupted, timeout=self._quiet_seconds):
+                    while not await _wait_until_set(interrupted, timeout=self._ping_interval_seconds):
                         await connection.execute("select 1")
                         on_ping()
                     await connection.remove_listener(CHANNEL, on_notification)
                     pause = next_pause(pause, clock() - listening_since, has_claimed=has_claimed())
-                    await _is_set(lost, timeout=pause)
+                    await _wait_until_set(lost, timeout=pause)
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost")
         except asyncpg.InterfaceError as error:  # asyncpg reports a lost connection as a usage error.
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost") from error
@@ -135,15 +135,16 @@ def next_pause(previous: float, quiet_seconds: float, *, has_claimed: bool) -> f
 
 
 def _endpoints(payload: str) -> Sequence[UUID]:
-    """Parse a wake-up's payload. One in an unknown format still counts as a wake-up."""
+    """Parse a wake-up's payload. An unknown format gives no endpoints, which stands for any endpoint."""
     try:
-        # Queries return this subclass too. It hashes and compares without calling Python code.
+        # This is asyncpg's UUID subclass, which queries also return. It hashes and compares in C.
         return [pgproto.UUID(text) for text in payload.split()]
     except ValueError:
         return ()
 
 
-async def _is_set(event: asyncio.Event, *, timeout: float) -> bool:
+async def _wait_until_set(event: asyncio.Event, *, timeout: float) -> bool:
+    """Return True as soon as the event is set, or False after `timeout` seconds."""
     try:
         async with asyncio.timeout(timeout):
             await event.wait()

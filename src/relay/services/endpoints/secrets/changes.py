@@ -2,7 +2,9 @@
 
 After a rotation, the old secret also signs for a while, which is called the overlap. A chat's token has no overlap.
 `hmac` is an endpoint's custom signature format. If `revisions` is given, the endpoint's current revision must be among
-them. The `rotation` module has the rules that other changes share.
+them. The `rotation` module has the rules that also apply when another kind of change replaces the secret.
+
+An endpoint's profile is its `signature` option. A supplied key can switch it between the standard and Ed25519 profiles.
 """
 
 from __future__ import annotations
@@ -42,7 +44,7 @@ async def rotate_secret(
     *,
     overlap_seconds: float | None = None,
 ) -> Versioned[SecretRotated]:
-    """Replace the secret. The old one also signs for `overlap_seconds`, which defaults to the installation's."""
+    """Replace the secret. The overlap is that of `given`, else `overlap_seconds`, else the server's default."""
     if given.overlap_seconds is not None:
         overlap_seconds = given.overlap_seconds
     overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
@@ -52,12 +54,13 @@ async def rotate_secret(
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
+    warnings = [warning] if warning else []
     rotated = SecretRotated(
         id=ids.write(ids.ENDPOINT, endpoint.id),
         secret=endpoint.public_key or secret.expose(),
         public_key=endpoint.public_key,
         previous_secret_expires_at=expires_at,
-        warnings=[*filter(None, [warning]), *describe_link_change(before.config, endpoint.config)],
+        warnings=[*warnings, *describe_link_change(before.config, endpoint.config)],
     )
     return Versioned(rotated, endpoint.revision)
 
@@ -65,10 +68,14 @@ async def rotate_secret(
 async def _rotate(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
 ) -> tuple[Endpoint | None, Secret, str | None]:
-    """Try the rotation once. Return the endpoint, its secret, and a warning if `hmac` fits only one signature."""
+    """Try the rotation once. Return the endpoint (None if it was deleted meanwhile), its secret, and any warning.
+
+    The warning is for an `hmac` format that holds only one signature. Where a step depends on the endpoint as it was
+    read, `revisions` is narrowed to that revision, so that a concurrent change makes the write fail.
+    """
     endpoint = await load_revision(ctx, endpoint_id, revisions)
     signs = DRIVERS[endpoint.config.transport].signs
-    if not signs:
+    if not signs:  # The secret is a token, not a signing key.
         access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
         transformation_rules.check_token_change(ctx, endpoint.config)
         revisions = frozenset({endpoint.revision})  # A concurrent change could add secrets.
@@ -78,13 +85,15 @@ async def _rotate(
     supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
     if supplied and signs:
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
+        # A `Destination` has the endpoint's decrypted secrets.
         if isinstance(current, Destination) and current.revision == endpoint.revision:
             # Sending the current secret again changes nothing, unless an overlap of 0 ends the current overlap.
-            # The Svix API passes its overlap outside `given`, and that value counts here only with `hmac`.
+            # The Svix API passes `overlap_seconds` instead of `given.overlap_seconds`. Its 0 counts only with `hmac`.
             requested_overlap = overlap_seconds if current.hmac else given.overlap_seconds
             if not is_rotation(current, supplied, requested_overlap):
                 return endpoint, supplied, None
-            overlap_seconds = 0.0 if is_undo(current, endpoint.config, supplied) else overlap_seconds
+            if is_undo(current, endpoint.config, supplied):
+                overlap_seconds = 0.0
     if (supplied and signs) or endpoint.config.hmac:
         # A concurrent change could select a profile or format that the secret does not fit.
         revisions = frozenset({endpoint.revision})
@@ -92,9 +101,11 @@ async def _rotate(
     rotation = SecretRotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
     # A new secret can also change `source` and `sign_as_vendor`, depending on whether it is a vendor's secret.
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
-    if profile is not endpoint.config.signature or linked != endpoint.config:
-        link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
-        change = await handlers.complete_older_change(ctx, endpoint.config, link)
+    changes_config = profile is not endpoint.config.signature or linked != endpoint.config
+    if changes_config:
+        set_fields = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        # If the endpoint becomes a handler, the change also fills in a handler's default options.
+        change = await handlers.complete_older_change(ctx, endpoint.config, set_fields)
         revisions = frozenset({endpoint.revision})
         rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
     else:
