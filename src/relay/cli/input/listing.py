@@ -28,20 +28,20 @@ _DATE = re.compile(r"\d{4}-\d\d-\d\d")
 def limit_options(command: F) -> F:
     """Add `--limit` and `--all` as a single `limit` argument, which is None for no limit."""
 
-    def decide(ctx: click.Context, _: click.Parameter, everything: bool) -> None:
-        if everything:
+    def apply_all(ctx: click.Context, _: click.Parameter, wants_all: bool) -> None:
+        if wants_all:
             if ctx.get_parameter_source("limit") is click.core.ParameterSource.COMMANDLINE:
                 raise click.UsageError("--all and --limit cannot be used together.", ctx)
             ctx.params["limit"] = None
 
-    all_option = click.option("--all", is_flag=True, expose_value=False, callback=decide, help="List all results.")
+    all_option = click.option("--all", is_flag=True, expose_value=False, callback=apply_all, help="List all results.")
     limit_option = click.option(
         "--limit",
         type=click.IntRange(1),
         default=DEFAULT_LIMIT,
         show_default=True,
         metavar="N",
-        is_eager=True,
+        is_eager=True,  # Parse it before --all, whose callback overwrites it.
         help="Maximum number of results.",
     )
     return limit_option(all_option(command))

@@ -30,7 +30,10 @@ MAX_CONSUMERS = 10
 
 
 class ProcessMetrics:
-    """Recent metric samples from one process. `error` says why the last scrape failed."""
+    """Recent metric samples from one process. `error` says why the last scrape failed.
+
+    `new_dead_letters` counts the dead letters since the first sample, by endpoint.
+    """
 
     def __init__(self, url: str) -> None:
         self.url = url
@@ -70,7 +73,10 @@ class ProcessMetrics:
         return self._samples[-1][0] - self._samples[0][0] if self._samples else 0.0
 
     def growth(self, metric: Metric, *, buckets: bool = False) -> Counter[tuple[str, ...]]:
-        """Return how much each of a metric's series increased between the oldest and newest stored samples."""
+        """Return how much each of a metric's series increased between the oldest and newest stored samples.
+
+        With `buckets`, the series are a histogram's buckets, and their last label is the upper bound.
+        """
         total: Counter[tuple[str, ...]] = Counter()
         readings = [reading for _, reading in self._samples]
         for before, after in pairwise(readings):
@@ -95,7 +101,8 @@ class DeadLetterCount:
 class Overview:
     """The values shown by `relay top`. A value is None if no process reports it.
 
-    `away` has the error of each process that could not be scraped, by its URL.
+    `late_seconds` is the queue lag, and `depth` is the number of deliveries in each state. `away` has the error of each
+    process that could not be scraped, by its URL.
     """
 
     accepted_per_second: float | None
@@ -215,15 +222,19 @@ def _dead_letter_counts(processes: Sequence[ProcessMetrics]) -> list[DeadLetterC
 
 
 def render_overview(snapshot: Overview, *, has_customers: bool = False) -> Iterator[RenderableType]:
-    """Render the metrics. With `has_customers`, the signals above already count all open circuit breakers."""
+    """Render the metrics.
+
+    With `has_customers`, an empty list of open circuit breakers is omitted. The list excludes customers, and the part
+    of the screen above these metrics already counts all open circuit breakers.
+    """
     for url, error in snapshot.away.items():
         yield escaped_text(f"! Cannot read metrics from {url}: {error}. Its values are shown as dashes.", "bold red")
     yield key_values(
         [
             ("accepted", _per_second(snapshot.accepted_per_second)),
             ("delivered", _per_second(snapshot.delivered_per_second)),
-            ("ingest p99", _bucket(snapshot.ingest_p99_seconds, definitions.GATEWAY_REQUEST)),
-            ("delivery p99", _bucket(snapshot.delivery_p99_seconds, definitions.DELIVERY)),
+            ("ingest p99", _bucket_range(snapshot.ingest_p99_seconds, definitions.GATEWAY_REQUEST)),
+            ("delivery p99", _bucket_range(snapshot.delivery_p99_seconds, definitions.DELIVERY)),
             ("deferred", _deferred(snapshot.deferred_per_second)),
         ]
     )
@@ -254,7 +265,7 @@ def _seconds(seconds: float | None) -> str | None:
     return "above the highest bucket" if isinf(seconds) else format_duration(seconds * 1000)
 
 
-def _bucket(seconds: float | None, histogram: Metric) -> str | None:
+def _bucket_range(seconds: float | None, histogram: Metric) -> str | None:
     """Format a quantile as the range of its bucket, because the estimate can exceed every observed value."""
     for low, high in pairwise((0.0, *histogram.bounds)):
         if seconds is not None and seconds <= high:
@@ -281,7 +292,7 @@ def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[Rende
     elif not dead:
         yield escaped_text("These have no dead letters. For unrouted events, run: relay dlq list")
     else:
-        # No gauge reports the number of unrouted events.
+        # An empty endpoint name stands for unrouted events. No gauge reports their total.
         rows = [
             (count.consumer, count.waiting, count.came) if count.consumer else ("(no route)", None, count.came)
             for count in dead[:MAX_CONSUMERS]

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from relay.api_responses import TenantShown
 
 
-_KEY = "relay.uids"
+_CONTEXT_KEY = "relay.uids"
 _TIMEOUT_SECONDS = 3.0
 
 
@@ -77,5 +77,5 @@ def _look_up(reference: str) -> TenantShown | None:
     ctx = click.get_current_context(silent=True)
     if ctx is None:
         return None
-    tenants: _Tenants = ctx.meta.setdefault(_KEY, _Tenants(ctx.find_root()))
+    tenants: _Tenants = ctx.meta.setdefault(_CONTEXT_KEY, _Tenants(ctx.find_root()))
     return tenants.selected_by(reference)

@@ -1,7 +1,8 @@
 """Find a source's missed events, request their redelivery, and confirm that they arrive.
 
-GitHub's 202 does not prove arrival, but a receipt does. If receipts cannot identify a webhook's events, a new 2xx in
-GitHub's list counts instead. Relay's deduplication then drops the events that it already has.
+GitHub accepts a redelivery request with 202, which does not prove that the event reached Relay. A receipt does. If
+receipts cannot identify a webhook's events, a new 2xx in GitHub's list of attempts counts instead. Events that Relay
+already has may then be requested too, and its deduplication drops them.
 """
 
 from __future__ import annotations
@@ -26,7 +27,10 @@ _FIRST_BATCH, _BATCH = 3, 50
 _FIRST_POLL_SECONDS, _MAX_POLL_SECONDS = 0.25, 5.0
 
 _GRACE_TIMEOUTS, _MAX_GRACE_SECONDS = 6, 180.0
-"""A run gives up after this many timeouts without an arrival, or this many seconds. GitHub can lag by minutes."""
+"""The grace period is the last wait for an arrival before a run gives up, because GitHub can lag by minutes.
+
+It lasts for `_GRACE_TIMEOUTS` times the timeout of one batch, but at most `_MAX_GRACE_SECONDS`.
+"""
 
 
 class Result(StrEnum):
@@ -49,7 +53,7 @@ class Redelivery:
 
 
 class CatchUp:
-    """One run for a source and the webhooks that point to it."""
+    """One run for a source. `hooks` identifies the GitHub webhooks that point to it."""
 
     def __init__(
         self,
@@ -111,7 +115,7 @@ class CatchUp:
                 "Stopped early, because the redeliveries are not arriving. If GitHub is slow, raise --timeout."
             )
         try:
-            while is_arriving:
+            while is_arriving:  # Wait for the remaining events, for as long as they keep arriving.
                 is_arriving = self._wait_for_any(grace)
             # GitHub may have carried out a request although its response was an error.
             self._confirm([tried for tried in self._tried if tried.result is not Result.RECOVERED])
@@ -126,11 +130,12 @@ class CatchUp:
         """Request the events in batches. Return False if that stopped early, because none was arriving."""
         size = _FIRST_BATCH
         while batch := having(missed, Result.NOT_REQUESTED)[:size]:
-            if not (
+            is_arriving = (
                 self._send(batch, timeout, on_request)
                 or self._probe(missed, timeout, on_request)
                 or self._wait_for_any(grace)
-            ):
+            )
+            if not is_arriving:
                 return False
             size = _BATCH
         return True
@@ -138,8 +143,8 @@ class CatchUp:
     def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:
         """Request up to two single events after a batch did not arrive. Return whether the run should continue.
 
-        These are the oldest and the newest of the events with the fewest attempts. The oldest events may never arrive,
-        as when a firewall blocks them, and they must not stop every run.
+        Among the unrequested events with the fewest attempts, try the oldest and then the newest. A batch of the oldest
+        events may never arrive, as when a firewall blocks them, and that must not stop every run.
         """
         for events in (missed, missed[::-1]):
             rest = having(events, Result.NOT_REQUESTED)
@@ -211,7 +216,10 @@ class CatchUp:
         return self._retries.read_relay(read)
 
     def _has_repeated_ids(self) -> bool:
-        """Return whether the latest events reveal a second webhook, such as an organization's beside a repository's."""
+        """Return whether an ID repeats in the latest events.
+
+        That reveals a second webhook, such as an organization's beside a repository's.
+        """
         receipts = self._retries.read_relay(self._latest_receipts)
         ids = [receipt["event_id"] for receipt in receipts if not receipt.get("test")]
         return len(set(ids)) < len(ids)

@@ -41,7 +41,8 @@ class Keyring:
         older = tuple(known for known in self._by_name.get(name, ()) if known != secret)
         self._by_name[name] = (secret, *older)[:MAX_SECRETS_PER_NAME]
         if len(self._by_name) > MAX_NAMES:
-            del self._by_name[next(known for known in self._by_name if known != DEFAULT_NAME)]
+            oldest_name = next(known for known in self._by_name if known != DEFAULT_NAME)
+            del self._by_name[oldest_name]
         self._persist(self._by_name)
 
     def secrets_for(self, name: str) -> tuple[Secret, ...]:

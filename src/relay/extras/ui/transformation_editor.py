@@ -52,12 +52,15 @@ class Trial:
 
     result: TransformationTested
     recent: RecentResults | None
-    """None if the caller has used up its quota for that check."""
+    """None if the caller has used up its quota for tests on recent events."""
 
 
 @dataclass(frozen=True, slots=True)
 class Editor:
-    """The form's state. `events` holds receipt IDs and their labels. `errors` has a general message under ""."""
+    """The form's state. `events` holds receipt IDs and their labels.
+
+    `values` and `errors` are keyed by field name. An error about the whole form has an empty key.
+    """
 
     endpoint: EndpointShown
     events: list[tuple[str, str]]
@@ -77,7 +80,7 @@ class Editor:
 
 
 async def open_editor(client: Client, endpoint_id: UUID, first_scripts: Mapping[str, str]) -> Editor:
-    """Fill the form from the saved script, or else from the transport's entry in `first_scripts`.
+    """Fill the form from the saved script, or else from `first_scripts`, which has starter scripts by transport.
 
     Raise `ProblemError` if the caller may not edit the script.
     """
@@ -90,8 +93,9 @@ async def _load(client: Client, endpoint_id: UUID, first_scripts: Mapping[str, s
     await require_editable(client, endpoint_id)
     # A new endpoint has no deliveries yet, so it offers the tenant's other events.
     events = await _list_events(client, consumer=endpoint.name) or await _list_events(client)
+    saved_code = saved.code if saved else None
     values = {
-        "code": (saved and saved.code) or first_scripts.get(endpoint.transport, _NEW_CODE),
+        "code": saved_code or first_scripts.get(endpoint.transport, _NEW_CODE),
         "variables": json.dumps(saved.variables, ensure_ascii=False, indent=2) if saved and saved.variables else "",
         "enabled": "on" if saved is None or saved.enabled else "",
         "receipt_id": events[0][0] if events else "",
@@ -105,20 +109,19 @@ async def _load(client: Client, endpoint_id: UUID, first_scripts: Mapping[str, s
 async def submit_editor(
     client: Client, endpoint_id: UUID, form: Mapping[str, str], templates: Mapping[str, str]
 ) -> Editor | Done:
-    """Act on the button that the user pressed. Unless it saves or removes, try the script or the chosen template."""
-    editor = await _load(client, endpoint_id, {})
-    values = {name: form.get(name, "").replace("\r\n", "\n") for name in FIELDS}
-    values["receipt_id"] = form.get("show", values["receipt_id"])
-    if values["code"] == editor.values["code"].replace("\r\n", "\n").strip():
-        # Forms normalize whitespace, which would count as an edit and could change the script's owner.
-        values["code"] = editor.values["code"]
-    values["code"] = templates.get(form.get("template", ""), values["code"])
-    editor, revision = replace(editor, values=values), editor.values["seen"]
+    """Save or remove the script if the user pressed that button. Otherwise, try the script or the chosen template."""
+    stored = await _load(client, endpoint_id, first_scripts={})
+    revision = stored.values["seen"]
+    values = _submitted_values(form, stored.values["code"], templates)
+    editor = replace(stored, values=values)
     try:
         if "save" not in form and "remove" not in form:
-            return await _with_input(client, replace(editor, trial=await _try(client, endpoint_id, values)))
+            trial = await _try(client, endpoint_id, values)
+            return await _with_input(client, replace(editor, trial=trial))
         if values["seen"] != revision:
-            return await _with_input(client, replace(editor, values=values | {"seen": revision}, errors={"": _STALE}))
+            # The form comes back with the current revision, so that a second save succeeds.
+            stale = replace(editor, values=values | {"seen": revision}, errors={"": _STALE})
+            return await _with_input(client, stale)
         change = script_change(editor.endpoint, None if "remove" in form else values)
         await change_endpoint(client, endpoint_id, change, frozenset({int(revision)}))
     except ProblemError as rejection:
@@ -126,8 +129,19 @@ async def submit_editor(
     return "transformation_removed" if "remove" in form else "transformation_saved"
 
 
+def _submitted_values(form: Mapping[str, str], stored_code: str, templates: Mapping[str, str]) -> dict[str, str]:
+    """Return the form's fields, after applying the `show` or `template` button."""
+    values = {name: form.get(name, "").replace("\r\n", "\n") for name in FIELDS}
+    values["receipt_id"] = form.get("show", values["receipt_id"])
+    if values["code"] == stored_code.replace("\r\n", "\n").strip():
+        # Forms normalize whitespace, which would count as an edit and could change the script's owner.
+        values["code"] = stored_code
+    values["code"] = templates.get(form.get("template", ""), values["code"])
+    return values
+
+
 def script_change(endpoint: EndpointShown, values: Mapping[str, str] | None) -> EndpointChange:
-    """Return the change that saves the form's values, or that removes the script if there are none."""
+    """Return the change that saves the form's values, or that removes the script if `values` is None."""
     # Send `sign_as_vendor` again, or saving a script could turn it off unnoticed. The endpoint's page shows conflicts.
     kept = {"sign_as_vendor": True} if endpoint.sign_as_vendor else {}
     return parse_body(EndpointChange, {"transformation": None if values is None else _script(values), **kept})
@@ -181,6 +195,7 @@ def _parse_json(name: str, text: str) -> object:
 
 
 def _errors(rejection: ProblemError) -> dict[str, str]:
+    """Return the errors by form field. For example, the pointer `/transformation/variables/x` means `variables`."""
     problem = rejection.problem
     errors = {}
     for error in cast("list[dict[str, str]]", problem.extra.get("errors", [])):

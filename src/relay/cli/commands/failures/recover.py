@@ -52,6 +52,7 @@ def command(
     The recovery runs on the server, so it continues if you interrupt this command.
     """
     body = {name: value for name, value in given.items() if value not in (None, False)}
+    # Exactly one action is allowed. Any of the other options means starting a recovery, which needs --since.
     actions = [action for action in (body, watch, cancel) if action]
     if len(actions) != 1 or (body and "since" not in body):
         raise click.UsageError("Pass --since to start a recovery, or pass only --watch or --cancel.")

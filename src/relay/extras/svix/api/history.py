@@ -67,7 +67,11 @@ class _TypesQuery(Query):
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """One requested page of a list whose ids have `prefix`."""
+    """A request for one page of a list.
+
+    `prefix` starts the Svix IDs in the list. `page` has the position and direction, and `selection` has the filters and
+    ID bounds for the store.
+    """
 
     prefix: str
     page: Page
@@ -75,6 +79,7 @@ class Listing:
 
     @classmethod
     def of(cls, request: Request, query: HistoryQuery, prefix: str) -> Self:
+        """Translate the query's parameters. The list is newest first, regardless of the `order` parameter."""
         page = query.model_copy(update={"order": None}).page(prefix, ascending=False)
         if page.start is None and query.before is None and query.after is not None:
             # As in Svix, the page holds the rows that come right after that time.
@@ -88,24 +93,32 @@ class Listing:
         if query.after is not None:
             milliseconds = (query.after - uuids.EPOCH) // timedelta(milliseconds=1)
             # The bound is exclusive, so use the last possible ID of that millisecond.
-            low = UUID(int=max((milliseconds + 1) * _MILLISECOND - 1, 0))
+            last_id = (milliseconds + 1) * _MILLISECOND - 1
+            low = UUID(int=max(last_id, 0))
         if page.start is not None:
             start = ids.decode(prefix, page.start)
             if start is None:
                 raise invalid(
                     ("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list."
                 )
-            low, high = (max(low, start), high) if page.ascending else (low, min(high, start))
+            if page.ascending:
+                low = max(low, start)
+            else:
+                high = min(high, start)
         tag = storable_tag(query.tag) if query.tag else None
         return cls(prefix, page, replace(unbounded, low=low, high=high, tag=tag))
 
     def respond(self, found: stored.Page[T, UUID], show: Callable[[T], dict[str, Any]]) -> HttpResponse:
+        """Return the page as a Svix list response. `show` formats one item."""
         document = self.page.envelope([show(item) for item in found.items])
         document["done"] = found.next is None
         if found.next is not None and self.page.limit:
             # A filtered page can end early, so the list may continue from a row that is not shown.
             cursor = ids.encode(self.prefix, found.next)
-            document |= {"prevIterator": f"-{cursor}"} if self.page.is_backward else {"iterator": cursor}
+            if self.page.is_backward:
+                document["prevIterator"] = f"-{cursor}"
+            else:
+                document["iterator"] = cursor
             # A client that follows a null iterator would start again, and never finish.
             document["iterator"] = document["iterator"] or document["prevIterator"]
         return respond(document)
@@ -114,7 +127,10 @@ class Listing:
 def _event_types(request: Request) -> list[str] | None:
     """Read the `event_types` filter, which SDKs send repeated, comma-separated or with brackets."""
     values = [value for name, value in request.parameters if name.partition("[")[0] == "event_types"]
-    return parse_query(_TypesQuery, {"event_types": ",".join(values).split(",")}).event_types if values else None
+    if not values:
+        return None
+    event_types = ",".join(values).split(",")
+    return parse_query(_TypesQuery, {"event_types": event_types}).event_types
 
 
 def id_time(value: UUID) -> str:

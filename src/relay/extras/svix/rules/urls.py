@@ -1,4 +1,4 @@
-"""Convert the URLs that Svix accepts, which it reads as browsers do, to Relay's strict form.
+"""Convert the URLs that Svix accepts to Relay's strict form. Svix parses URLs as leniently as browsers do.
 
 The result is the URL that Svix would request, and the egress policy still checks it. A user name and password move to
 the header `URL_AUTHORIZATION`. As in Svix, they change with the URL, and a custom `Authorization` header wins.
@@ -29,7 +29,7 @@ _MAX_HOSTNAME_LENGTH = 253
 
 
 def split_url(text: str) -> tuple[str, str | None]:
-    """Return the URL to request, and its credentials as a header value. Text that is no HTTP URL stays unchanged."""
+    """Split an HTTP URL into the URL to request and a header value for its credentials. Other text is unchanged."""
     parts = _URL.match(_IGNORED.sub("", text.strip(_PADDING)))
     if parts is None:
         return text, None
@@ -38,7 +38,8 @@ def split_url(text: str) -> tuple[str, str | None]:
     query = parts["query"].replace("'", "%27")
     target = _NOT_VISIBLE_ASCII.sub(lambda run: quote(run[0]), _resolve_dots(parts["path"]) + query)
     user, _, password = userinfo.partition(":")
-    basic = f"Basic {b64encode(unquote_to_bytes(f'{user}:{password}')).decode()}" if user or password else None
+    credentials = f"{user}:{password}"
+    basic = f"Basic {b64encode(unquote_to_bytes(credentials)).decode()}" if user or password else None
     return f"{parts['scheme']}://{_ascii_host(host)}{colon}{port}{target}", basic
 
 
@@ -95,7 +96,8 @@ def _resolve_dots(path: str) -> str:
     for segment in path.replace("\\", "/").split("/")[1:]:
         decoded = unquote(segment)
         if decoded == "..":
-            del kept[-1:]
+            del kept[-1:]  # Unlike `pop`, this accepts an empty list.
         elif decoded != ".":
             kept.append(segment)
-    return "/" + "/".join([*kept, ""] if decoded in (".", "..") else kept)
+    ends_in_dots = decoded in (".", "..")
+    return "/" + "/".join([*kept, ""] if ends_in_dots else kept)

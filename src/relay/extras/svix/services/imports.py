@@ -1,6 +1,6 @@
 """Read and write import records, and stop the endpoints that an import finds unsafe.
 
-An import record holds what `relay admin import svix` remembers about one copied event type, application or endpoint.
+An import record is the saved state of `relay admin import svix` for one copied event type, application or endpoint.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from relay.services.context import Context, command, query
 from relay.store.svix.imports import ImportStore, Kind
 from relay.web.problems import ErrorCode, reject
 
-# disabling_cause.sql counts the second reason as manual.
+# disabling_cause.sql matches the text of the `DISABLED` reason, and counts such an endpoint as disabled by a user.
 _REASONS = {
     EndpointState.PAUSED: "its import from Svix is incomplete",
     EndpointState.DISABLED: "it was deleted or disabled in Svix",
@@ -38,5 +38,8 @@ async def save_record(
 
 @command()
 async def stop_endpoint(ctx: Context, endpoint_id: UUID, state: EndpointState, *, reopen: bool) -> None:
-    """Pause or disable an endpoint. A recovery will not enable it, even if Relay had disabled it first."""
+    """Pause or disable an endpoint. A recovery will not enable it, even if Relay had disabled it first.
+
+    A disabled endpoint stays disabled, unless `reopen` allows changing it to paused.
+    """
     await ctx.endpoints.set_state(ctx.tenant, endpoint_id, state, _REASONS[state], reopen=reopen)

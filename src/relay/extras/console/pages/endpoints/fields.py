@@ -1,7 +1,7 @@
 """Convert between an endpoint and its form values. The endpoint service validates the values.
 
 A submitted value that may be a credential is never displayed again. An update request contains only the fields that the
-user edited.
+user edited: the submitted form is compared with `before`, the values with which the form was filled.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ from relay.transports.registry import (
 )
 
 RETRY_NUMBERS = tuple(settings.RETRY_LABELS)
+"""The fields of a custom retry policy."""
+
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
 FIELDS = (
     "name",
@@ -64,9 +66,12 @@ _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
 _URL_CREDENTIALS = re.compile(
     rf"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?:{_AFTER_CHAT_SCHEME})[^/:]*[/:].+", re.IGNORECASE
 )
-"""Matches credentials in a URL: a user and password, or a token next to a chat ID. Such URLs are rejected."""
+"""Matches credentials in a URL: a user and password, or a token next to a chat ID. Such URLs are rejected.
 
-_NAME_END = re.compile(r"[\s=]")
+Examples are `user:password` in `https://user:password@host`, and `token/42` in `telegram://token/42`.
+"""
+
+_HEADER_NAME_END = re.compile(r"[\s=]")
 # A decimal number of bounded length, such as `5`, `-0.25` or `1e-05`.
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)
 
@@ -92,16 +97,18 @@ def option_fields(driver: TransportDriver, defaults: settings.Defaults, *, is_ne
     for option in OPTIONS:
         if _is_offered(option, driver):
             # In an existing endpoint, an empty field means null, which can differ from the default.
-            unset = defaults.text(option, defaults.values[option.name] if is_new or driver.is_pulled else None)
+            value_if_empty = defaults.values[option.name] if is_new or driver.is_pulled else None
+            text_if_empty = defaults.text(option, value_if_empty)
             menu = [(value, settings.option_text(option, value)) for value in _choices(option, driver)]
             if menu and is_new:
-                menu.insert(0, ("", f"Default ({unset})"))
+                menu.insert(0, ("", f"Default ({text_if_empty})"))
             hint = _API_VALUE.sub("", _LATER_SENTENCES.sub("", option.description))
-            placeholder = unset if is_new or option.nullable else ""
+            placeholder = text_if_empty if is_new or option.nullable else ""
             yield OptionField(option.name, option.section, option.label, hint, placeholder, menu)
 
 
 def _choices(option: Option, driver: TransportDriver) -> list[str]:
+    """Return the option's choices that the transport accepts."""
     return [choice for choice in option.choices if not any(option_errors(driver, {option.name: choice}))]
 
 
@@ -111,7 +118,7 @@ def _is_offered(option: Option, driver: TransportDriver) -> bool:
 
 
 def retry_choices(default: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """Return the menu of retry policies. `default` is the rule that applies if none is selected."""
+    """Return the menu of retry policies. `default` is the policy that applies if none is selected."""
     presets = ((name, settings.retry_text({"preset": name})) for name in PRESETS)
     label = f"Default ({settings.retry_text(default)})"
     return [(DEFAULT, label), *presets, (CUSTOM, "Custom")]
@@ -149,8 +156,9 @@ def submitted_values(form: Form, deps: ServiceDeps) -> dict[str, str]:
         # The token can be anywhere in a URL that was not recognized.
         values["url"] = ""
     elif driver.is_webhook or not isinstance(driver.validate_url(values["url"], deps.egress, deps.platforms), ValidUrl):
+        # A webhook's URL is always redacted. Any other URL is redacted only if it is invalid.
         values["url"] = _redact_url(values["url"])
-    return {**values, "headers": "\n".join(_without_credentials(form)), "secret": ""}
+    return {**values, "headers": "\n".join(_redacted_header_lines(form)), "secret": ""}
 
 
 def _is_pasted_for_chat(form: Form) -> bool:
@@ -160,11 +168,12 @@ def _is_pasted_for_chat(form: Form) -> bool:
 
 
 def _redact_url(url: str) -> str:
+    """Replace the URL's credentials with `REENTER`."""
     redacted = mask_url(_URL_CREDENTIALS.sub(MASK, credential_fields.mask_login(url)))
     return url if redacted == url else redacted.replace(MASK, REENTER)
 
 
-def _without_credentials(form: Form) -> Iterator[str]:
+def _redacted_header_lines(form: Form) -> Iterator[str]:
     """Yield the submitted header lines, without values that may be secret."""
     for line in _lines(form, "headers"):
         name, colon, value = (part.strip() for part in line.partition(":"))
@@ -179,7 +188,7 @@ def _without_credentials(form: Form) -> Iterator[str]:
 
 def _first_word(line: str) -> str:
     """Return the first word of a malformed header line, for display. The rest is dropped because it may be a secret."""
-    return _NAME_END.split(line, maxsplit=1)[0][:64]
+    return _HEADER_NAME_END.split(line, maxsplit=1)[0][:64]
 
 
 def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
@@ -190,7 +199,7 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
             body[option.name] = _parse_option(option, text)
     if form.raw("secret"):
         body["secret"] = form.raw("secret")
-    if types := _types(form):
+    if types := _event_types(form):
         body["event_types"] = types
     headers, errors = _headers(form)
     if headers:
@@ -199,14 +208,18 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     if retry is not None:
         body["retry"] = retry
     advanced, advanced_errors = advanced_fields.edited_body(form, {}, {})
-    body |= advanced | _credentials(form, {}) | _link(form, {}) | hmac_fields.edited_body(form, None)
-    chat, chat_errors = _chat(form)
+    body |= advanced | _credentials(form, {}) | _source_fields(form, {}) | hmac_fields.edited_body(form, None)
+    chat, chat_errors = _chat_fields(form)
     errors |= retry_errors | advanced_errors | url_error(form) | _duration_errors(form) | chat_errors
     return body | chat, errors
 
 
-def _chat(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
-    """Return the request fields for a chat's message template, and for its bare ID or its own webhook URL."""
+def _chat_fields(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
+    """Return a new chat endpoint's extra request fields, and any errors by field. Other endpoints have none.
+
+    The `template` field adds the chat's message script. The form's `url` can hold a bare chat ID, or the chat service's
+    webhook URL, which is split into the endpoint's URL and its secret.
+    """
     chat, url = CHAT_TRANSPORTS.get(form.text("transport")), form.text("url")
     if chat is None:
         return {}, {}
@@ -228,7 +241,7 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
         text = form.text(option.name)
         if _is_offered(option, driver) and text != before[option.name]:
             body[option.name] = _parse_option(option, text)
-    types = _types(form)
+    types = _event_types(form)
     if types != endpoint["event_types"]:
         body["event_types"] = types
     headers, errors = _headers(form)
@@ -246,10 +259,10 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
     advanced, advanced_errors = advanced_fields.edited_body(form, before, endpoint)
     errors |= retry_errors | advanced_errors | _duration_errors(form)
     body |= hmac_fields.edited_body(form, endpoint["hmac"])
-    return body | advanced | _credentials(form, before) | _link(form, before), errors
+    return body | advanced | _credentials(form, before) | _source_fields(form, before), errors
 
 
-def _link(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
+def _source_fields(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
     """Return `source` and `sign_as_vendor` if either was edited. A form without the source menu changes neither."""
     values = {"source": form.text("source") or None, "sign_as_vendor": form.has("sign_as_vendor")}
     is_edited = form.has("source") and any(form.text(name) != before.get(name, "") for name in values)
@@ -273,13 +286,14 @@ def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None
     if choice == CUSTOM:
         return {name: _number(name, text) for name, text in numbers.items()}, {}
     # Reject custom values that would be ignored because another policy is selected.
-    ignored = any(before.get(name, "") != text for name, text in numbers.items())
-    errors = {"retry": "Select the custom policy, or clear the values below."} if ignored else {}
+    has_edited_numbers = any(before.get(name, "") != text for name, text in numbers.items())
+    errors = {"retry": "Select the custom policy, or clear the values below."} if has_edited_numbers else {}
     policy = None if choice == DEFAULT else {"preset": choice}
     return policy, errors
 
 
 def _headers(form: Form) -> tuple[dict[str, str], dict[str, str]]:
+    """Parse the `name: value` lines of the headers field. Return the headers, and any errors by field."""
     headers: dict[str, str] = {}
     messages = []
     for line in _lines(form, "headers"):
@@ -292,7 +306,7 @@ def _headers(form: Form) -> tuple[dict[str, str], dict[str, str]]:
     return headers, {"headers": " ".join(messages)} if messages else {}
 
 
-def _types(form: Form) -> list[str]:
+def _event_types(form: Form) -> list[str]:
     return form.raw("event_types").replace(",", " ").split()
 
 
@@ -307,16 +321,18 @@ def _number(name: str, text: str) -> float | int | str:
             return text
         return int(seconds) if seconds.is_integer() else seconds
     if _NUMBER.fullmatch(text):
-        return float(text) if not text.lstrip("-").isdigit() else int(text)
+        return int(text) if text.lstrip("-").isdigit() else float(text)
     return text
 
 
 def _duration_errors(form: Form) -> dict[str, str]:
-    return {
-        name: "Enter a number and a unit, such as 30 seconds, 2 hours or 3 days."
-        for name, text in form.filled(*filter(settings.is_duration, FIELDS)).items()
-        if isinstance(_number(name, text), str)
-    }
+    errors = {}
+    durations = form.filled(*filter(settings.is_duration, FIELDS))
+    for name, text in durations.items():
+        is_unparsed = isinstance(_number(name, text), str)
+        if is_unparsed:
+            errors[name] = "Enter a number and a unit, such as 30 seconds, 2 hours or 3 days."
+    return errors
 
 
 def _parse_option(option: Option, text: str) -> object:
@@ -328,4 +344,5 @@ def _parse_option(option: Option, text: str) -> object:
 
 
 def with_summary(errors: Mapping[str, str]) -> dict[str, str]:
+    """Add a message about the whole form, under the empty key, unless there already is one."""
     return {"": "Nothing was changed. Correct the errors below.", **errors}

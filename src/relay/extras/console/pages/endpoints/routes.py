@@ -72,7 +72,9 @@ async def show_endpoints(visit: PageVisit) -> Response:
 async def _list(visit: PageVisit, listing: ListRequest, tenant: str) -> EndpointPage:
     # "Failing" is not one of the API's states. It selects the active endpoints whose deliveries fail.
     is_failing = listing.fields["state"] == FAILING
-    fields = {name: listing.fields[name] for name in FILTERS} | ({"state": "active"} if is_failing else {})
+    fields = {name: listing.fields[name] for name in FILTERS}
+    if is_failing:
+        fields["state"] = "active"
     params = replace(listing, fields=fields).params(EndpointListQuery, limit=PAGE_SIZE, tenant=tenant)
     return await list_endpoints(visit.organization_client, params, failing=is_failing)
 
@@ -105,8 +107,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         address=mask_endpoint_url(endpoint.url),
         why=view.blocked_reason(endpoint),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
-        is_recoverable=endpoint.state == "disabled"
-        and not (await get_manual_disabling(visit.client, endpoint_id)).is_current,
+        is_recoverable=endpoint.state == "disabled" and not await _is_disabled_by_user(visit),
         primary=view.primary_action(endpoint, health),
         sections=SECTIONS,
         settings=settings.describe_settings(as_json(endpoint), defaults),
@@ -123,12 +124,18 @@ async def show_endpoint(visit: PageVisit) -> Response:
     )
 
 
+async def _is_disabled_by_user(visit: PageVisit) -> bool:
+    disabling = await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT))
+    return disabling.is_current
+
+
 async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[EventRow], PageLinks]:
     params = listing.params(DeliveryQuery, limit=RECENT_EVENTS)
     page = await list_deliveries(visit.client, visit.path_id(ids.ENDPOINT), params)
-    starts = await get_payload_starts(visit.client, {*map(view.receipt_key, page.data)}, PREVIEW_BYTES)
-    lines = previews(starts)
-    rows = [view.delivery_row(delivery, lines.get(view.receipt_key(delivery))) for delivery in page.data]
+    receipt_keys = {view.receipt_key(delivery) for delivery in page.data}
+    payload_starts = await get_payload_starts(visit.client, receipt_keys, PREVIEW_BYTES)
+    preview_by_receipt = previews(payload_starts)
+    rows = [view.delivery_row(delivery, preview_by_receipt.get(view.receipt_key(delivery))) for delivery in page.data]
     return rows, listing.scan_links(page.next_cursor, len(rows), RECENT_EVENTS)
 
 

@@ -67,6 +67,7 @@ class Defaults(NamedTuple):
     """A description of the timeout of an endpoint whose `timeout_seconds` is null."""
 
     def text(self, option: Option, value: object) -> str:
+        """Like `option_text`, but describe a null timeout as the one that applies instead."""
         if option.name == "timeout_seconds" and value is None:
             return self.timeout
         return option_text(option, value)
@@ -96,6 +97,7 @@ def input_text(name: str, value: object) -> str:
 
 
 def option_text(option: Option, value: object) -> str:
+    """Return an option's value as a page shows it, such as `On`, `No limit` or `30 seconds`."""
     if value is None:
         return _UNSET.get(option.name, "Server default" if option.default_setting else "Not set")
     text = input_text(option.name, value)
@@ -124,7 +126,7 @@ def retry_text(policy: Mapping[str, Any] | None) -> str:
 
 
 def _summary_text(name: str, value: float) -> str:
-    """Like `input_text`, but shorten a duration that needs more than two units."""
+    """Like `input_text`, but round a duration of an hour or more if it needs more than two units."""
     text = input_text(name, value)
     return f"about {duration(value)}" if is_duration(name) and value >= 3600 and text != duration(value) else text
 
@@ -135,7 +137,8 @@ def default_values(
     """Return the options that a new endpoint would get. `inherited` holds its organization's defaults."""
     rejected = dict(option_errors(driver, inherited))
     chosen = {name: value for name, value in inherited.items() if name not in rejected}
-    chosen |= driver.defaults_for(url) if url else driver.defaults
+    transport_defaults = driver.defaults_for(url) if url else driver.defaults
+    chosen |= transport_defaults
     in_flight = default_in_flight(deps, adaptive=bool(chosen.get("adaptive_concurrency")))
     built_in = {option.name: option.default for option in OPTIONS}
     return {**built_in, "max_in_flight": in_flight, "retry": None, **chosen}
@@ -149,6 +152,7 @@ async def load_defaults(client: Client, driver: TransportDriver, url: str, sourc
     limits = client.deps.limits
     values = default_values(client.deps, driver, await get_endpoint_defaults(client), url)
     if is_handler(driver, source):
+        # Handlers have their own defaults. The server's retry settings fill the gaps in their policy.
         values |= await get_handler_defaults(client)
         retry = values["retry"] or {}
         if "preset" not in retry:
@@ -163,7 +167,7 @@ async def load_defaults(client: Client, driver: TransportDriver, url: str, sourc
 
 
 def vendor_rules_text(endpoint: Mapping[str, Any]) -> str:
-    """Describe the rules that vendors' events follow instead of the endpoint's options, if any."""
+    """Describe the retry policy and options that replace the endpoint's own for vendors' events. Return "" if none."""
     if not (rules := endpoint["vendor_rules"]):
         return ""
     sentences = [retry_text(rules["retry"])]
@@ -196,7 +200,8 @@ def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple
         if option.section != "general":
             value = endpoint[option.name]
             text = defaults.text(option, value)
-            yield option.name, Setting(option.section, option.label, text, value == defaults.values[option.name])
+            is_default = value == defaults.values[option.name]
+            yield option.name, Setting(option.section, option.label, text, is_default)
     for label, text in credential_fields.labeled_values(endpoint):
         yield "", Setting("security", label, text, is_default=False)
     yield from _optional_settings(endpoint)

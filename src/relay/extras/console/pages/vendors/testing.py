@@ -1,6 +1,7 @@
 """Send a test event through a vendor source.
 
-Its handlers take the test as a real event unless they check the `Relay-Test` header, so the form lists them first.
+The source's handlers treat the test as a real event unless they check the `Relay-Test` header. The form therefore lists
+them before the user sends it.
 """
 
 from __future__ import annotations

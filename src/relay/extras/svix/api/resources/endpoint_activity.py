@@ -18,7 +18,7 @@ from relay.web.responses import HttpResponse
 STATS_PERIOD = timedelta(days=28)
 
 CLOCK_TOLERANCE = timedelta(minutes=5)
-"""How far a request can exceed a maximum period, so that clients can compute it with their own clock."""
+"""How far a requested period can exceed the maximum, because a client computes it with its own clock."""
 
 router = Router()
 
