@@ -77,8 +77,7 @@ async def reencrypt(
 
 
 async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
-    """Record the configured encryption keys in the database. Return any previously recorded keys that are missing from
-    the configuration.
+    """Record the configured encryption keys in the database. Return the recorded keys that the configuration lacks.
 
     Raise `CannotRun` if a running gateway or dispatcher may lack the newest key.
     """
@@ -136,12 +135,12 @@ class Reencryptor:
     async def _run_pass(self, total: int) -> list[UUID]:
         """Make one pass over all secrets, and return the IDs of the secrets that no key can decrypt."""
         unreadable: list[UUID] = []
-        last: UUID | None = FIRST  # The ID at which to continue, or None at the end.
+        cursor: UUID | None = FIRST  # The ID at which to continue, or None at the end.
         done = 0
         self._on_progress(done, total)
-        while last is not None:
-            batch = await self._store.reencrypt(last, self._batch)
-            last = batch.last
+        while cursor is not None:
+            batch = await self._store.reencrypt(cursor, self._batch)
+            cursor = batch.last
             self._reencrypted += batch.reencrypted
             unreadable += batch.unreadable
             done += batch.scanned

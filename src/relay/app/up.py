@@ -101,7 +101,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
     """Run all services for the duration of the block. May raise `CannotRun` or `SettingsError`.
 
     `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives messages
-    about recoverable problems.
+    about recoverable problems. With `single_process`, the dispatcher and the gateway run in this process.
     """
     data_dir = settings.data_dir.expanduser().absolute()
     broker_address(settings)  # Rejects an invalid RELAY_BROKER_URL before anything starts.
@@ -121,11 +121,11 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
             record_external_database(data_dir, warn)
         warnings = await _blocked_handler_warnings(settings)
         pools: list[WorkerPool | InProcessWorker] = []
-        environment = {**environment, **_worker_overrides(settings, data_dir, urls[Role.GATEWAY])}
+        worker_env = {**environment, **_worker_overrides(settings, data_dir, urls[Role.GATEWAY])}
         for role in local_roles(receiver=receiver, single_process=single_process):
             log(f"Starting the {role}")
             pool = worker_pool(
-                role, settings, environment, listener=listeners[role], forked=forked, warn=warn, force_stop=force_stop
+                role, settings, worker_env, listener=listeners[role], forked=forked, warn=warn, force_stop=force_stop
             )
             pools.append(await stack.enter_async_context(pool))
             stack.callback(log, f"Stopping the {role}")
@@ -155,7 +155,7 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
 
 
 def _check_volume(settings: Settings, data_dir: Path, warn: LogMessage, *, container: bool) -> None:
-    """Raise `CannotRun` if the embedded database must not start in the directory. Repair the modes of its secrets."""
+    """Raise `CannotRun` if the embedded database must not start in the directory. Fix its secrets' permissions."""
     if settings.database_url is None:
         if container:
             check_data_directory(data_dir, warn)
@@ -176,7 +176,10 @@ def _worker_overrides(settings: Settings, data_dir: Path, gateway_url: str) -> d
 
 
 async def _blocked_handler_warnings(settings: Settings) -> list[str]:
-    """Check the handlers' URLs without waiting for DNS. The dispatcher also logs those whose addresses are blocked."""
+    """Return warnings about the handlers whose URLs the egress policy blocks.
+
+    This does not wait for DNS. The dispatcher also logs the handlers whose resolved addresses are blocked.
+    """
     async with find_installation(settings).database("relay up", 1) as database:
         with database_errors():
             endpoints = await possibly_blocked_endpoints(database, WEBHOOKS)
@@ -198,7 +201,8 @@ async def _prepare_database(settings: Settings, log: LogMessage, *, key_director
     installation = find_installation(settings)
     await check_all_connections(installation, settings)
     applied = await migrate_database(installation, log)
-    if migrations()[0].name in applied:
+    is_new_database = migrations()[0].name in applied
+    if is_new_database:
         place = "the database at DATABASE_URL" if settings.database_url else settings.data_dir.expanduser().absolute()
         log(f"Created a new, empty installation in {place}")
     if settings.initial_api_key is not None:

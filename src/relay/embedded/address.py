@@ -30,7 +30,7 @@ def running_dsn(data_dir: Path) -> str | None:
         credentials = read_credentials(layout.credentials)
         if credentials is None:
             raise UnusableDataDirectory(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
-        is_single_server = existing == REPLICAS[:1]
+        is_single_server = existing == REPLICAS[:1]  # Only the first of the possible servers exists.
         # Include replicas that are still being built, because any of them may become the primary.
         names = existing if is_single_server else REPLICAS
         return credentials.url(*(_socket_dir(ServerPaths(data_dir, name), existing) for name in names))

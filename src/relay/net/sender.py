@@ -78,13 +78,13 @@ class HttpSender(Generic[Token]):
         self._routes = UrlRouteCache(policy)
         self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
         self._live: dict[pycurl.Curl, Transfer[Token]] = {}  # The transfers that have a request, including queued ones.
-        self._free: list[Transfer[Token]] = []  # Those that can be reused.
+        self._free: list[Transfer[Token]] = []  # The idle transfers, which can be reused.
         self._all: list[Transfer[Token]] = []
         self._limiter: ConnectionLimiter[Transfer[Token]] = ConnectionLimiter(
             total=limits.connections, per_origin=limits.connections_per_host
         )
         self._finished: list[tuple[Token, SendResult]] = []  # The results that are not reported yet.
-        self._flushing = False  # Whether their report is scheduled.
+        self._flushing = False  # Whether a call of `_flush` is scheduled.
         self._sweep_timer: asyncio.TimerHandle | None = None
         self._sweep_due = inf  # When the next sweep should run. A late sweep reveals a stall.
         self._open = False
@@ -315,7 +315,7 @@ class HttpSender(Generic[Token]):
         self._launch_waiting(now)
 
     def _conclude(self, transfer: Transfer[Token], code: int, text: str, now: float) -> None:
-        """Report or retry a transfer that libcurl has finished."""
+        """Report or retry a transfer that libcurl has finished. `code` is libcurl's error code, or 0 for success."""
         if code and transfer.failed_on_stale_connection(code):
             self._retry_on_new_connection(transfer, now)
             return
@@ -334,6 +334,7 @@ class HttpSender(Generic[Token]):
         self._loop.call_soon(self._run)
 
     def _run(self) -> None:
+        """Let libcurl make progress, unless the sender is closed and has no requests left."""
         if self._open or self._live:
             self._multi.run()
 
@@ -343,7 +344,8 @@ class HttpSender(Generic[Token]):
             return
         while (transfer := self._limiter.next()) is not None:
             transfer.connecting_since = now
-            self._guarded(transfer, self._expire_waiting if _is_expired(transfer, now) else self._proceed, now)
+            step = self._expire_waiting if _is_expired(transfer, now) else self._proceed
+            self._guarded(transfer, step, now)
         self._loop.call_soon(self._run)
 
     def _expire_waiting(self, transfer: Transfer[Token], now: float) -> None:
@@ -437,6 +439,7 @@ class HttpSender(Generic[Token]):
             if active_since < started_before:
                 slow.append(transfer)
         fds = [transfer.socket_cache.get() for transfer in slow]
+        # On HTTP/2, several transfers can share a socket. Its traffic then does not show which of them progressed.
         shared = progress.shared_descriptors(fds)
         for transfer, fd in zip(slow, fds, strict=True):
             self._guarded(transfer, partial(self._check_progress, fd, exclusive=fd not in shared), now)

@@ -31,8 +31,8 @@ _PR_SET_CHILD_SUBREAPER = 36
 class ProcessInfo:
     """An entry in the process table. `args` is the command line, or the process title if the process has set one.
 
-    psutil may split a title, or a lone argument, at its spaces. Unless `is_exact`, the command line is unreadable, and
-    `args` holds at most the program's name. On Linux, `cpu_seconds` includes children that have exited.
+    psutil may split a title, or a lone argument, at its spaces. `is_exact` is false if the command line is unreadable.
+    `args` then holds at most the program's name. On Linux, `cpu_seconds` includes children that have exited.
     """
 
     pid: int
@@ -84,6 +84,7 @@ def read_process(pid: int) -> ProcessInfo | None:
     try:
         fields = psutil.Process(pid).as_dict(["status", "ppid", "name", "cmdline", "cpu_times"])
     except psutil.NoSuchProcess:
+        # Without a process table, psutil finds no process at all, so ask the kernel directly.
         is_hidden = not _has_process_table() and _exists(pid)
         return ProcessInfo(pid, 0, ("",), is_exact=False) if is_hidden else None
     if fields["status"] in (psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD):

@@ -19,7 +19,10 @@ UNREAD_TIMEOUT_SECONDS = 30.0
 """How long a client may leave a response unread before the kernel closes the connection."""
 
 UNSENT_BYTES = 32 * 1024
-"""How much the kernel queues for a client that is not reading. The default is megabytes, which Relay cannot count."""
+"""How much the kernel queues for a client that is not reading.
+
+The default is megabytes, and Relay cannot count the memory that the kernel holds.
+"""
 
 
 def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TIMEOUT_SECONDS) -> socket.socket:
@@ -44,7 +47,7 @@ def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TI
         set_tcp_option(listener, TcpOption.UNACKNOWLEDGED_MS, int(unread_seconds * 1000))
         set_tcp_option(listener, TcpOption.UNSENT_BYTES, UNSENT_BYTES)
         if family == socket.AF_INET6:
-            # Make [::] mean IPv6 only, regardless of the system's default.
+            # Regardless of the system's default, `[::]` means IPv6 only, and `*` (dual stack) includes IPv4.
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, not bind.is_dual_stack)
         listener.bind(address)
         listener.listen(BACKLOG)

@@ -12,7 +12,7 @@ from relay.store.search.index import WordIndex
 
 INTERVAL_SECONDS = 30.0
 BUSY_SECONDS = 5.0
-"""The delay before the next try if the store is too busy to hand out a block."""
+"""The delay before the next try if claiming a block fails because the store is busy."""
 
 
 async def build_block(index: WordIndex, runtime: Runtime) -> Round:

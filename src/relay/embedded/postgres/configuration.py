@@ -84,19 +84,21 @@ def settings_text(
 
 def wal_settings_text(limit: int, *, is_replicated: bool) -> str:
     """Return the text of `relay-wal.conf`. `limit` is the server's share of the volume, in bytes."""
-    size = limit // _MIB
+    size_mib = limit // _MIB
     settings = [
-        PostgresSetting("max_wal_size", f"{size}MB", "Avoid extra checkpoints, as far as the volume allows."),
-        PostgresSetting("min_wal_size", f"{min(size, 256)}MB", "Reuse segments instead of creating them under load."),
+        PostgresSetting("max_wal_size", f"{size_mib}MB", "Avoid extra checkpoints, as far as the volume allows."),
+        PostgresSetting(
+            "min_wal_size", f"{min(size_mib, 256)}MB", "Reuse segments instead of creating them under load."
+        ),
         PostgresSetting(
             "max_slot_wal_keep_size",
-            f"{min(2 * size, 4096)}MB",
+            f"{min(2 * size_mib, 4096)}MB",
             "Keep an offline standby from filling the disk with WAL. Beyond this limit, the standby is rebuilt.",
         ),
     ]
     if is_replicated:
         comment = "Keep WAL that other standbys may need after a promotion."
-        settings.append(PostgresSetting("wal_keep_size", f"{min(size // 2, 256)}MB", comment))
+        settings.append(PostgresSetting("wal_keep_size", f"{min(size_mib // 2, 256)}MB", comment))
     header = "# Written by Relay when the free space changes. Changes to this file are lost.\n"
     return header + "\n".join(map(str, settings)) + "\n"
 
@@ -150,7 +152,8 @@ def _durability() -> Sequence[PostgresSetting]:
 
 
 def _memory(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
-    share = environment.memory // (8 if environment.memory >= 1024 * _MIB else 16)
+    divisor = 8 if environment.memory >= 1024 * _MIB else 16
+    share = environment.memory // divisor
     buffers = min(max(share, _MIN_BUFFERS), _MAX_BUFFERS)
     return (
         PostgresSetting(

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 
 import idna
 
-# idna imports its mapping table on first use, which a confined worker cannot do.
+# idna imports its mapping table on first use. Use it now, because a worker cannot import once it is confined.
 idna.uts46_remap("É")
 
 _PUNYCODE = codecs.lookup("punycode")
@@ -29,11 +29,14 @@ def ascii_hostname(escaped: str) -> str | None:
 
 
 def _ascii_label(label: str) -> str:
+    """Return one dot-separated part of a hostname in Punycode. Raise `ValueError` if it breaks a rule of UTS 46."""
     if label.isascii():
         return label
     idna.check_initial_combiner(label)
-    if any(bidirectional(character) in ("R", "AL", "AN") for character in label):
+    is_right_to_left = any(bidirectional(character) in ("R", "AL", "AN") for character in label)
+    if is_right_to_left:
         idna.check_bidi(label)
+    # A zero-width joiner is allowed only next to certain letters, which the CONTEXTJ rule checks.
     joiners = (index for index, character in enumerate(label) if character in _JOINERS)
     if label.startswith("xn--") or not all(idna.valid_contextj(label, index) for index in joiners):
         raise ValueError("invalid label")

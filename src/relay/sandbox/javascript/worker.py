@@ -36,7 +36,8 @@ def _respond(message: bytes, *, is_confined: bool) -> Response:
         response = run_script(request)
     except MemoryError:
         response = Response(failure=OUT_OF_MEMORY)
-    response.seconds = seconds - set_cpu_timer(0)
+    unused_seconds = set_cpu_timer(0)  # 0 stops the timer.
+    response.seconds = seconds - unused_seconds
     return response
 
 

@@ -1,4 +1,4 @@
-"""Decide which servers an endpoint's calls go to, and under whose identity."""
+"""Decide which AWS servers an endpoint's calls go to, and under whose identity."""
 
 from __future__ import annotations
 
@@ -49,11 +49,12 @@ class Route:
 
     @property
     def bucket_path(self) -> str:
-        """The start of an object's path, which names the bucket unless the hostname does."""
+        """The prefix of an S3 object's path: `/<bucket>/`, or only `/` if the hostname names the bucket."""
         is_in_hostname = self._custom_origin is None and self.resource.subdomain != self.resource.service
         return "/" if is_in_hostname else f"/{self.resource.name}/"
 
     @property
     def _custom_origin(self) -> str | None:
+        """The URL that replaces AWS's own servers, if the endpoint or the installation sets one."""
         url = self.credentials.endpoint_url or self.platforms.aws_url
         return url and url.strip().rstrip("/")

@@ -18,14 +18,15 @@ from relay.web.server.exchange import Exchange
 HEAD_BYTES = 64 * 1024
 """Size limit for the request line and headers together. It also applies to trailers and chunk extensions.
 
-It bounds memory, and is checked after each read. A larger head is accepted if the read that exceeds the limit ends it.
+It bounds memory, and is checked after each read. A larger head is therefore accepted if it ends in the same read in
+which it passes the limit.
 """
 
 MAX_HEADERS = 1000
 """The limit on a request's headers and trailers together."""
 
 LENIENT_HEAD_BYTES = 4 * 1024 * 1024
-"""The size limit that replaces both of these in a lenient parser."""
+"""A lenient parser has this size limit instead of `HEAD_BYTES` and `MAX_HEADERS`."""
 
 _SLICE_BYTES = 8 * 1024
 _MAX_PIECES = 64
@@ -37,7 +38,7 @@ _MAX_PIECES = 64
 _REQUEST_BYTES = 2048
 _HEADER_BYTES = 160
 _NAME_BYTES = 56
-"""The memory of the objects that represent a request, a header and its spelling, apart from their text."""
+"""The memory overhead of the Python objects for a request, for a header, and for a header's name as it was spelled."""
 
 _PROBES = (b"/healthz", b"/readyz", b"/metrics")
 """The paths that need no `Host`, with any prefix. Handwritten health checks often omit or repeat it."""
@@ -48,7 +49,7 @@ HEADER_NAMES = "relay.header_names"
 _INGEST_PATH = INGEST_PATH.encode()
 _MAX_PREFIX_BYTES = 1024  # How far into a URL to look for the ingest path, which may follow a path prefix.
 
-_FRAMING = (b"content-length", b"transfer-encoding")
+_FRAMING_HEADERS = (b"content-length", b"transfer-encoding")
 _NOT_HTTP = Problem(ErrorCode.MALFORMED, "The request is not valid HTTP.")
 _UNKNOWN_CODING = Problem(ErrorCode.MALFORMED, "Only the chunked transfer coding is supported.", status=501)
 _TOO_MANY_HEADERS = Problem(ErrorCode.MALFORMED, f"Send at most {MAX_HEADERS} headers and trailers.", status=431)
@@ -81,8 +82,8 @@ class RequestParser:
         self._names: list[bytes] | None = None  # The header names as spelled, or None unless this is an ingest URL.
         self._expects_continue = False
         self._overhead_bytes = 0  # The bytes fed since the last `feed` that found a piece.
-        self._hosts = 0  # The number of the request's `Host` headers.
-        self._fields = 0  # The number of all its headers and trailers.
+        self._host_count = 0  # The number of the request's `Host` headers.
+        self._header_count = 0  # The number of all the request's headers and trailers.
         self._pieces = 0  # The pieces found by the current `feed`.
         self._is_resuming = False  # Whether `_resume_after_upgrade` is feeding its made-up head.
 
@@ -92,14 +93,16 @@ class RequestParser:
         An `Upgrade` header stops the parser, and Java's HTTP client sends one in every request. Relay ignores the
         header (RFC 9110, section 7.8) and resumes parsing.
         """
-        self._pieces = self.allocated = position = 0
+        self._pieces = 0
+        self.allocated = 0
+        position = 0
         self._overhead_bytes += len(data)
         while position < len(data) and self._pieces <= _MAX_PIECES:
             try:
                 self._parser.feed_data(data[position : position + _SLICE_BYTES])
             except httptools.HttpParserUpgrade as upgrade:
                 self._resume_after_upgrade()
-                position += upgrade.args[0]
+                position += upgrade.args[0]  # The offset in the slice at which the parser stopped.
             except httptools.HttpParserError as error:
                 cause = error.__context__  # httptools wraps a callback's exception.
                 return cause.problem if isinstance(cause, ProblemError) else _NOT_HTTP
@@ -118,6 +121,7 @@ class RequestParser:
 
     def close(self) -> None:
         """Free the connection's memory without a garbage collection. Feed no more data after this."""
+        # Break the reference cycles. This method may run twice, and `_exchange` exists only during a request.
         if hasattr(self, "_parser"):
             del self._parser, self._start_request
         vars(self).pop("_exchange", None)
@@ -126,16 +130,17 @@ class RequestParser:
     def on_message_begin(self) -> None:
         if not self._is_resuming:
             self.in_head = True
-            self._expects_continue, self._hosts, self._fields = False, 0, 0
+            self._expects_continue, self._host_count, self._header_count = False, 0, 0
 
     def on_url(self, part: bytes) -> None:
         self._target += part
-        self._names = [] if self._target.find(_INGEST_PATH, 0, _MAX_PREFIX_BYTES) >= 0 else None
+        is_ingest_url = self._target.find(_INGEST_PATH, 0, _MAX_PREFIX_BYTES) >= 0
+        self._names = [] if is_ingest_url else None
 
     def on_header(self, name: bytes, value: bytes) -> None:
         """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
-        self._fields += 1
-        if self._fields > MAX_HEADERS and self._is_strict and not self._is_resuming:
+        self._header_count += 1
+        if self._header_count > MAX_HEADERS and self._is_strict and not self._is_resuming:
             raise ProblemError(_TOO_MANY_HEADERS)
         if not self.in_head:
             return
@@ -146,7 +151,7 @@ class RequestParser:
         name = name.lower()
         value = value.rstrip(b" \t")
         if name == b"host":
-            self._hosts += 1
+            self._host_count += 1
         elif name == b"expect" and value.lower() == b"100-continue":
             self._expects_continue = True
         elif name == b"transfer-encoding" and value.lower() != b"chunked" and self._is_strict:
@@ -159,10 +164,10 @@ class RequestParser:
         self.in_head = False
         parser, url = self._parser, httptools.parse_url(self._target)
         version, raw_path = parser.get_http_version(), url.path or b"/"
-        has_wrong_hosts = self._hosts > 1 or (self._hosts == 0 and version == "1.1")
+        has_wrong_hosts = self._host_count > 1 or (self._host_count == 0 and version == "1.1")
         if has_wrong_hosts and self._is_strict and not raw_path.endswith(_PROBES):
             raise reject(ErrorCode.MALFORMED, "Send exactly one Host header.")
-        self.allocated += _REQUEST_BYTES + 2 * len(self._target)
+        self.allocated += _REQUEST_BYTES + 2 * len(self._target)  # The scope holds copies of the URL's parts.
         path = raw_path.decode("ascii")
         request = {
             "http_version": version,
@@ -175,10 +180,12 @@ class RequestParser:
         if self._names is not None:
             request[HEADER_NAMES], self._names = self._names, None
         keep_alive = version != "1.0" and parser.should_keep_alive()
-        self._exchange = self._start_request(request, keep_alive, self._expects_continue and version != "1.0")
+        expects_continue = self._expects_continue and version != "1.0"
+        self._exchange = self._start_request(request, keep_alive, expects_continue)
 
     def on_body(self, body: bytes) -> None:
-        if len(body) < _SLICE_BYTES or not self._pieces:  # A whole slice only continues a piece.
+        # Data that fills a whole slice is the middle of a large chunk. It counts only as the first piece of a `feed`.
+        if len(body) < _SLICE_BYTES or not self._pieces:
             self._pieces += 1
         self._exchange.add_body(body)
 
@@ -187,7 +194,7 @@ class RequestParser:
 
         For those requests, the parser calls this method too early, right after the headers.
         """
-        if self._parser.should_upgrade() and self._framing():
+        if self._parser.should_upgrade() and self._framing_lines():
             return
         self._pieces += 1
         self._target, self._headers = b"", []
@@ -205,7 +212,7 @@ class RequestParser:
 
         A made-up head with the same framing headers makes the new parser expect that body.
         """
-        framing = self._framing()
+        framing = self._framing_lines()
         if not framing:
             return
         self._parser = self._new_parser()
@@ -213,10 +220,10 @@ class RequestParser:
         self._parser.feed_data(b"POST / HTTP/1.1\r\n%b\r\n" % framing)
         self._is_resuming = False
 
-    def _framing(self) -> bytes:
+    def _framing_lines(self) -> bytes:
         """Return the request's `Content-Length` and `Transfer-Encoding` lines, or empty bytes if it has no body."""
         lines = []
         for name, value in self._headers:
-            if name in _FRAMING and value != b"0":
+            if name in _FRAMING_HEADERS and value != b"0":
                 lines.append(b"%b: %b\r\n" % (name, value))
         return b"".join(lines)

@@ -58,7 +58,7 @@ _SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
     ),
 }
 
-_HEADERS: Mapping[str, Header] = {
+_SHARED_HEADERS: Mapping[str, Header] = {
     "traceparent": (
         "The W3C trace context. Relay propagates it to each delivery attempt.",
         "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
@@ -122,8 +122,9 @@ _ERRORS = (
 
 
 def schemas() -> dict[str, Any]:
+    """Return the component schemas to which the ingest routes refer."""
     accepted = EventAccepted.model_json_schema()
-    # Generated clients name these objects after their fields only while they are inline and have no title.
+    # Inline the nested models and drop their titles. Only then do generated clients name them after their fields.
     nested, properties = accepted.pop("$defs"), accepted["properties"]
     for definition in nested.values():
         del definition["title"]
@@ -164,7 +165,7 @@ def _ingest() -> dict[str, Any]:
             "`type_from`. CloudEvents are accepted in binary mode (`ce-` headers) and structured mode. A CloudEvents "
             "batch is handled as at `/v1/events/batch`, and `OPTIONS` answers the CloudEvents webhook handshake."
         ),
-        "parameters": _header_parameters({**_SINGLE_EVENT_HEADERS, **_HEADERS}),
+        "parameters": _header_parameters({**_SINGLE_EVENT_HEADERS, **_SHARED_HEADERS}),
         "requestBody": {
             "required": True,
             "content": {
@@ -253,7 +254,7 @@ def _ingest_batch() -> dict[str, Any]:
             "event does not affect the rest of the batch. A CloudEvents batch in which every event is rejected "
             "returns the first event's error."
         ),
-        "parameters": [*_header_parameters(_HEADERS), _ATOMIC],
+        "parameters": [*_header_parameters(_SHARED_HEADERS), _ATOMIC],
         "requestBody": {
             "required": True,
             "content": {

@@ -1,7 +1,7 @@
 """Limit the events that wait in a gateway, and share a full queue fairly among tenants.
 
-A tenant that holds little of a full queue may still add events, up to a reserve beyond the limits. `fair_share.fits`
-decides that.
+When the queue is full, a tenant that has only a small share of it may still add events. These use a reserve beyond the
+limits. `fair_share.fits` has the exact rule.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class QueueCapacity:
         self._max_events = max_events
         self._max_bytes = max_bytes
         self._large_append_bytes = 0
-        # Counted only while the queue is full, and at most once per append.
+        # Each tenant's share of the queue. It is counted only while the queue is full, and at most once per append.
         self._usage: QueueUsage | None = None
 
     def admit(self, tenant: str, count: int, size: int) -> bool:
@@ -60,13 +60,13 @@ class QueueCapacity:
         if self._usage is None:
             queued = [submission for writer in self._writers for submission in writer.queue]
             self._usage = QueueUsage([*queued, *self._confirmer.submissions, *self._revalidator.submissions])
-        held = self._usage
+        usage = self._usage
         if not (
-            fair_share.fits(count, held=held.events[tenant], total=waiting, limit=self._max_events)
-            and fair_share.fits(size, held=held.bytes[tenant], total=waiting_bytes, limit=self._max_bytes)
+            fair_share.fits(count, held=usage.events[tenant], total=waiting, limit=self._max_events)
+            and fair_share.fits(size, held=usage.bytes[tenant], total=waiting_bytes, limit=self._max_bytes)
         ):
             return False
-        held.add(tenant, count, size)
+        usage.add(tenant, count, size)
         return True
 
     def forget_usage(self) -> None:

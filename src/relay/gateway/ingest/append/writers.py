@@ -13,9 +13,9 @@ BUSY_REQUESTS = 4
 MAX_DELAY_SECONDS = 0.01
 
 SLOW_APPEND_SECONDS = 0.05
-"""An append can lease its deliveries to a dispatcher in this process, whose other claims wait meanwhile.
+"""After an append that takes this long, the next append does not lease its deliveries.
 
-An append that takes this long is too slow for that.
+An append can lease its deliveries to a dispatcher in this process, but that dispatcher's other claims wait meanwhile.
 """
 
 
@@ -31,7 +31,8 @@ class AppendPacer:
 
     def record_append(self, started: float, now: float, requests: int) -> None:
         # The round trip, commit and locks of one append cost about as much as writing fifteen events.
-        self._not_before = now + min(now - started, self._longest_seconds) if requests >= BUSY_REQUESTS else now
+        is_busy = requests >= BUSY_REQUESTS
+        self._not_before = now + min(now - started, self._longest_seconds) if is_busy else now
 
     def delay(self, now: float) -> float:
         return max(0.0, self._not_before - now)

@@ -26,13 +26,13 @@ ENTROPY_BYTES = TRACE_ENTROPY_BYTES + SPAN_BYTES
 class RequestTracer:
     """Collects the spans of one request. `entropy` is `ENTROPY_BYTES` random bytes for the trace and span ids."""
 
-    __slots__ = ("_caller", "_producer", "_published", "_server")
+    __slots__ = ("_client", "_producer", "_published", "_server")
 
     def __init__(self, headers: Headers, entropy: bytes) -> None:
         value = headers.get(TRACEPARENT)
         # The contexts of three nested spans: the client's (if it sent one), this request's, and the publish span.
-        self._caller = None if value is None else parse_traceparent(value.decode("latin-1").strip())
-        self._server = child_context(self._caller, entropy[:TRACE_ENTROPY_BYTES], roots_sampled=True)
+        self._client = None if value is None else parse_traceparent(value.decode("latin-1").strip())
+        self._server = child_context(self._client, entropy[:TRACE_ENTROPY_BYTES], roots_sampled=True)
         span = entropy[TRACE_ENTROPY_BYTES:].hex()
         self._producer = TraceParent(self._server.trace_id, span, self._server.flags)
         self._published: PublishSpan | None = None
@@ -43,9 +43,7 @@ class RequestTracer:
         return (("traceparent", str(self._producer)), *others)
 
     def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
-        """Record the span for storing `count` events. It runs from `after` to `until`, in seconds since the request
-        arrived.
-        """
+        """Record the span for storing `count` events. `after` and `until` are seconds since the request arrived."""
         self._published = PublishSpan(after, until, count, caller.tenant, caller.source)
 
     def record_event(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
@@ -56,4 +54,4 @@ class RequestTracer:
         )
 
     def finish(self, scheme: str, path: str, status: int) -> RequestTrace:
-        return RequestTrace(scheme, path, status, self._caller, self._server, self._producer, self._published)
+        return RequestTrace(scheme, path, status, self._client, self._server, self._producer, self._published)

@@ -56,7 +56,7 @@ def rejection_problem(rejection: Rejection, provider: Provider) -> Problem:
 
 
 def last_rejection(problem: Problem, source: VendorSource, at: datetime) -> LastRejection:
-    """Describe a problem to the source's owner, whose remedy differs from a sender's."""
+    """Reword a rejection for the source's owner. The response advised the sender, but the owner has other remedies."""
     detail, cause = problem.detail, str(problem.extra.get("cause", problem.code))
     if problem.extra.get("limit_bytes") == MAX_SOURCE_PAYLOAD_BYTES:
         detail += " That is the highest max_payload_bytes. Make the vendor send less, such as no attachments."
