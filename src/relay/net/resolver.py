@@ -1,4 +1,6 @@
-"""Resolve hostnames with c-ares. The caller checks the addresses, because tenants with different rules share them.
+"""Resolve hostnames with c-ares.
+
+Tenants with different egress rules share the results, so the caller must check that the addresses are allowed.
 
 There is one lookup per hostname at a time, with IPv4 and IPv6 queried in parallel. Results and failures are cached
 briefly. Every caller gets a result within its timeout, even if other lookups hang or an unexpected exception occurs.
@@ -209,6 +211,7 @@ class Resolver:
 
     def _build_resolution(self, lookup: _Lookup) -> Resolution:
         if not lookup.addresses:
+            # "No data" says little, so prefer any other error.
             error = next((code for code in lookup.errors if code != ares.ARES_ENODATA), ares.ARES_ENODATA)
             return self._failure(_class_of(error), _MESSAGES.get(error, "the hostname could not be resolved"))
         limits = self._limits

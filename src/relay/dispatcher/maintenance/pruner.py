@@ -57,7 +57,8 @@ class Pruner:
         await self._prune_keys()
         await self._prune_rejections()
         if self.runtime.monotonic() >= self._retention_due and await self._apply_retention():
-            self._retention_due, self._is_blocked = self.runtime.monotonic() + RETENTION_INTERVAL_SECONDS, False
+            self._retention_due = self.runtime.monotonic() + RETENTION_INTERVAL_SECONDS
+            self._is_blocked = False
         await self._reclaim_space()
         return Round(is_held_up=self._is_blocked)
 
@@ -65,13 +66,14 @@ class Pruner:
         while True:
             keys = await self.store.prune_idempotency_keys(batch=BATCH)
             request_keys = await self.store.prune_request_keys(batch=BATCH)
-            signed = await self.store.prune_signed_requests(batch=BATCH)
-            self._report_progress(keys + request_keys + signed)
-            if max(keys, request_keys, signed) < BATCH:
+            signed_requests = await self.store.prune_signed_requests(batch=BATCH)
+            self._report_progress(keys + request_keys + signed_requests)
+            if max(keys, request_keys, signed_requests) < BATCH:
                 return
 
     async def _prune_rejections(self) -> None:
-        # Without the idempotency key of its redelivery, a retried rejection would become a second event.
+        # The vendor may have redelivered a rejected request. Once that event's idempotency key is gone, retrying the
+        # rejection would create a second event. So rejections are kept no longer than delivered events.
         days = min(MAX_REJECTION_DAYS, self.windows.delivered_days)
         while deleted := await self.store.prune_rejections(days, batch=REJECTION_BATCH):
             self._report_progress(deleted)
@@ -83,7 +85,8 @@ class Pruner:
             try:
                 await step()
             except StoreBusy as error:
-                completed, self._is_blocked = False, True
+                completed = False
+                self._is_blocked = True
                 self.emit(LoopRetrying(Loop.PRUNER, str(error), INTERVAL_SECONDS))
         return completed
 
@@ -101,8 +104,8 @@ class Pruner:
 
         A locked day is skipped, and its `StoreBusy` is raised at the end.
 
-        One pruner at a time is usually enough, and more would slow deliveries. This one therefore stops at a day that
-        another is pruning. If it meets another at the same day again, it continues with the later days.
+        One pruner at a time is usually enough, and more would slow deliveries. So this pruner stops at a day that
+        another one is pruning. If that happens at the same day in a later round, it continues with the next days.
         """
         busy: list[StoreBusy] = []
         min_days = min(self.windows.delivered_days, self.windows.dead_days)
@@ -120,7 +123,7 @@ class Pruner:
             if pruned.gone:
                 self.emit(EventsPruned(day.isoformat(), pruned.gone, pruned.kept))
             self._report_progress(pruned.gone)
-        else:
+        else:  # This pruner did not leave the work to another one.
             await self._expire_successes()
         if busy:
             raise busy[0]
@@ -135,7 +138,7 @@ class Pruner:
             await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
 
     async def _expire_successes(self) -> None:
-        """Clear expired attempts from the deliveries that outlive them."""
+        """Clear the expired attempts that are stored in delivery rows, as a successful first attempt can be."""
         while True:
             started = self.runtime.monotonic()
             examined = await self.store.expire_successes(self.windows.attempts_days, batch=SUCCESS_BATCH)

@@ -77,7 +77,7 @@ class Rejected(RequestCount):
 
 @dataclass(frozen=True, slots=True)
 class SignedRejected(RequestCount):
-    """The `Rejected` requests that no bot that probes URLs would send, such as those with a wrong signature."""
+    """The `Rejected` requests that are unlikely to come from a URL scanner, such as those with a wrong signature."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,7 +104,11 @@ class PayloadLimit:
     is_default: bool = False
 
     def for_source(self, max_payload_bytes: int | None, *, allows_large_events: bool, is_restricted: bool) -> int:
-        """Return the largest body in bytes for a source with this `max_payload_bytes`."""
+        """Return the largest body in bytes for a source with this `max_payload_bytes`.
+
+        With `allows_large_events`, the default is `MAX_SOURCE_PAYLOAD_BYTES`, unless the operator has set a limit. A
+        restricted source can never exceed the installation's limit.
+        """
         if max_payload_bytes:
             limit = max_payload_bytes
         elif allows_large_events and self.is_default:
@@ -123,7 +127,7 @@ class VendorRevision:
     # The options that the source sets, in place of its provider's defaults.
     overrides: Mapping[str, Any] = field(hash=False)
     is_restricted: bool = False
-    """Whether the tenant's rate limit and the operator's size limit bind the source."""
+    """Whether the source is subject to the tenant's rate limit and the operator's size limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,11 +161,12 @@ class VendorSource:
 
     @cached_property
     def token_key(self) -> Secret | None:
-        """The key that encrypts the credentials among its events' headers, or None if it is absent or unreadable."""
+        """The key that encrypts the event headers that hold credentials, or None if it is absent or unreadable."""
         return self.decrypt(self.token_key_ciphertext) if self.token_key_ciphertext else None
 
     @cached_property
     def restricted(self) -> VendorSource:
+        """A copy with `is_restricted` set, for a customer's source whose organization restricts its customers."""
         return replace(self, revision=replace(self.revision, is_restricted=True))
 
     def size_limit(self, installation: PayloadLimit) -> int:

@@ -41,8 +41,9 @@ def is_same_format(old: Mapping[str, Any] | None, new: Mapping[str, Any] | None)
     """Return whether two valid values of `hmac` differ only in which defaults they state."""
     if old is None or new is None:
         return old is new
-    unparsed = ("header", "timestamp_header", "timestamp_header_format")  # Header names are sent in their given case.
-    return all(old.get(name) == new.get(name) for name in unparsed) and parse_format(old) == parse_format(new)
+    # These fields are compared as written. Header names are sent in their given case.
+    verbatim = ("header", "timestamp_header", "timestamp_header_format")
+    return all(old.get(name) == new.get(name) for name in verbatim) and parse_format(old) == parse_format(new)
 
 
 def parse_format(hmac: Mapping[str, Any]) -> Hmac:
@@ -117,7 +118,10 @@ def check_format(config: EndpointConfig) -> None:
 
 
 def _check_signed_headers_exist(config: EndpointConfig) -> None:
-    """Reject a `{header:NAME}` placeholder unless an option sets that header, or the script mentions and may set it."""
+    """Reject a `{header:NAME}` placeholder in the signed text if the request would not have that header.
+
+    A header counts as present if an option sets it, or if the script mentions it and is allowed to set it.
+    """
     transformation = config.transformation
     code = transformation.script.code.lower() if transformation and transformation.enabled else ""
     for name in sorted(headers_from_script(config)):

@@ -33,6 +33,7 @@ _FORBIDDEN_CHARACTERS = re.compile(
 _URI_CHARACTERS = r"[A-Za-z0-9._~:/?@!$&'()*+,;=\[\]%-]*"
 # Every % must be followed by two hexadecimal digits.
 _NO_BAD_ESCAPE = r"(?!.*%(?![0-9A-Fa-f]{2}))"
+# `(?=.)` rejects an empty text. There can be one #, which starts the fragment.
 _URI_REFERENCE = re.compile(rf"(?=.){_NO_BAD_ESCAPE}{_URI_CHARACTERS}(?:#{_URI_CHARACTERS})?")
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:.")
 # An RFC 3339 time, such as 2026-01-31T12:00:00.5+01:00. The groups are the year, month and day.

@@ -1,7 +1,8 @@
-"""Warn about a valid filter that no event can match, or that compares the time of arrival with other text.
+"""Warn about a valid filter that no event can match, or that compares the time of arrival with a malformed time.
 
-`_EVENT` describes the shape of every event to the `Solver`. Each `_fits_` function says whether a string field can
-contain `part`, optionally at its start or its end. With both, `part` is the whole string.
+The `Solver` decides whether any value of a given shape meets a set of conditions. `_EVENT` is the shape of an event.
+Each `_fits_` function says whether a string field can contain `part`. `at_start` and `at_end` require the part to be at
+that end of the string. With both, it is the whole string.
 """
 
 from __future__ import annotations
@@ -35,16 +36,20 @@ def _fits_type(part: str, at_start: bool, at_end: bool) -> bool:
 def _fits_time(part: str, at_start: bool, at_end: bool) -> bool:
     form = re.sub("[0-9]", "0", part)
     # NUL marks the ends of the text, so that a substring test can anchor the part there.
-    return "\0" * at_start + form + "\0" * at_end in f"\0{_TIME_FORM}\0"
+    start_mark = "\0" if at_start else ""
+    end_mark = "\0" if at_end else ""
+    return f"{start_mark}{form}{end_mark}" in f"\0{_TIME_FORM}\0"
 
 
 def _fits_name(part: str, at_start: bool, at_end: bool) -> bool:
+    # A name can be any text, but not empty.
     return bool(part) or not (at_start and at_end)
 
 
 def _fits_source(part: str, at_start: bool, at_end: bool) -> bool:
-    # Only the name of a key, which follows a colon, can contain an asterisk.
-    return not (at_start and ALL in part.partition(":")[0]) and _fits_name(part, at_start, at_end)
+    # A source can contain an asterisk (`ALL`) only in the name of an API key, which follows a colon.
+    has_misplaced_asterisk = at_start and ALL in part.partition(":")[0]
+    return not has_misplaced_asterisk and _fits_name(part, at_start, at_end)
 
 
 _EVENT = Record(
@@ -93,7 +98,10 @@ def can_match_source(
 
 
 def named_types(pattern: object, *, in_type: bool = False) -> Iterator[str]:
-    """Yield the types that a filter compares the event's type with. The operand of `$startsWith` gets a wildcard."""
+    """Yield the types that a filter compares the event's type with. The operand of `$startsWith` gets a wildcard.
+
+    `in_type` means that `pattern` is nested in the filter's `type` or `topic` field.
+    """
     if in_type and isinstance(pattern, str):
         yield pattern
     elif isinstance(pattern, list):
@@ -109,6 +117,7 @@ def named_types(pattern: object, *, in_type: bool = False) -> Iterator[str]:
 
 
 def _can_match(solver: Solver, *patterns: object) -> bool:
+    """Return whether one event could match all of the filters. Assume so if the solver reaches its work limit."""
     with suppress(WorkLimitExceeded):
         return solver.can_match([*map(Condition, patterns), _ANY_TIME], _EVENT)
     return True
@@ -116,7 +125,9 @@ def _can_match(solver: Solver, *patterns: object) -> bool:
 
 @lru_cache(maxsize=1024)
 def _warning(text: str, event_types: tuple[str, ...]) -> str | None:
-    pattern, can_match = json.loads(text), partial(_can_match, Solver(MAX_STEPS))
+    """Return a filter's first warning. The filter is passed as JSON text, because the cache needs a hashable key."""
+    pattern = json.loads(text)
+    can_match = partial(_can_match, Solver(MAX_STEPS))
     if not can_match(pattern):
         path = _impossible_field(pattern, (), can_match)
         subject = f"value of {'.'.join(path)}" if path else "event"
@@ -125,7 +136,7 @@ def _warning(text: str, event_types: tuple[str, ...]) -> str | None:
     if ALL not in event_types and not can_match(pattern, _subscription(event_types)):
         return "The filter can never match: it excludes all of the endpoint's event types. Change one or the other."
     for limit in _time_limits(pattern):
-        if _DATE.match(limit) and not (parse_time(limit) or _fits_time(limit, True, False)):
+        if _DATE.match(limit) and not (parse_time(limit) or _fits_time(limit, at_start=True, at_end=False)):
             example = "2026-11-30T18:05:00+09:00"
             return f"{json.dumps(limit)} is not an ISO 8601 time, so it is compared as text. Use the form {example}."
     return None

@@ -26,6 +26,7 @@ from relay.domain.vendors.samples import GENERIC, SAMPLES, Sample
 from relay.domain.vendors.schemes import Hmac
 
 _JSON, _FORM = "application/json", "application/x-www-form-urlencoded"
+# The start of a URL-encoded form, such as `user[name]=`.
 _FORM_START = re.compile(rb"[\w%][\w%.\[\]+-]*=")
 _NOT_JSON = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
 
@@ -64,37 +65,45 @@ class _Draft:
 
 
 def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now: datetime) -> VendorRequest:
-    """Return the request, or raise `InvalidOption` for `type` or `payload`. `now` is in UTC."""
+    """Return the request, or raise `InvalidOption` for `type` or `payload`. `unique` is its ID, and `now` is in UTC."""
     sample = SAMPLES.get(options.provider.name, GENERIC)
     wanted_type = None if given.type is None else _vendors_type(options, sample, given.type)
     default_type = sample.type or "test"
+    is_sample = given.payload is None
     if given.payload is None:
-        draft = _Draft(
-            {"content-type": _JSON, **given.headers}, _fill(sample, wanted_type or default_type, unique, now)
-        )
+        body = _sample_body(sample, wanted_type or default_type, unique, now)
+        draft = _Draft({"content-type": _JSON, **given.headers}, body)
     else:
         draft = _from_payload(given.payload, given.headers)
     if wanted_type:
-        draft = _with_type(draft, options, wanted_type, is_sample=given.payload is None)
-    # The handler reads the vendor's own places, even if the source reads others.
+        draft = _with_type(draft, options, wanted_type, is_sample=is_sample)
+
+    # Collect a default value for each place that holds an ID, a type or a signed header. The vendor's own places count
+    # even if the source reads others, because the handler reads them.
     provider_options = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
     defaults = dict.fromkeys((*provider_options.ids, *options.ids), str(unique))
-    for reader in (options, provider_options):
-        if draft.type(reader) == UNKNOWN_TYPE or (given.payload is None and not wanted_type):
-            defaults |= next(iter(_placements(reader, default_type)), {})
-    for scheme in [scheme for scheme in options.schemes if isinstance(scheme, Hmac)]:
+    for reader_options in (options, provider_options):
+        if draft.type(reader_options) == UNKNOWN_TYPE or (is_sample and not wanted_type):
+            best_placement = next(iter(_placements(reader_options, default_type)), {})
+            defaults |= best_placement
+    hmac_schemes = [scheme for scheme in options.schemes if isinstance(scheme, Hmac)]
+    for scheme in hmac_schemes:
         signed = [TypeHeader(name) for name in scheme.signed_headers if name != scheme.timestamp_header]
         defaults = {**dict.fromkeys(signed, str(unique)), **defaults}
         if scheme.timestamp_field and not draft.request().field(scheme.timestamp_field):
             draft = draft.with_value(TypeField((scheme.timestamp_field,)), int(now.timestamp() * 1000))
+
+    # Write the defaults to the places that are still empty. A user's payload gets only the headers.
     for place, value in defaults.items():
-        if (given.payload is None or isinstance(place, TypeHeader)) and not draft.request().read(place):
+        is_writable = is_sample or isinstance(place, TypeHeader)
+        if is_writable and not draft.request().read(place):
             draft = draft.with_value(place, value)
-    if sample.is_form and given.payload is None:
+
+    if sample.is_form and is_sample:
         draft = _Draft({**draft.headers, "content-type": _FORM}, urlencode(msgspec.json.decode(draft.body)).encode())
-    return replace(draft, headers={**sample.headers(draft.type(provider_options)), **draft.headers}).request(
-        given.query
-    )
+    vendor_headers = sample.headers(draft.type(provider_options))
+    draft = replace(draft, headers={**vendor_headers, **draft.headers})
+    return draft.request(given.query)
 
 
 def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
@@ -113,10 +122,11 @@ def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
         check_event_type(name.replace("[", "_").replace("]", "_"))
     except InvalidEventType as error:
         raise InvalidOption("type", str(error)) from None
+    # Some vendors' types must start with one of a few `kinds`. The first is the default.
     return f"{sample.kinds[0]}.{name}" if sample.kinds and name.partition(".")[0] not in sample.kinds else name
 
 
-def _fill(sample: Sample, event_type: str, unique: UUID, now: datetime) -> bytes:
+def _sample_body(sample: Sample, event_type: str, unique: UUID, now: datetime) -> bytes:
     text = Template(sample.other_body(event_type) or sample.body).substitute(
         id=unique,
         hex=unique.hex,
@@ -176,7 +186,7 @@ def _placements(options: VendorOptions, event_type: str) -> list[dict[TypeFrom, 
         if any(part != piece for part, piece in pairs if isinstance(part, str)):
             continue
         placement = {part: piece for part, piece in pairs if not isinstance(part, str)}
-        if len(placement) < len(entry):  # A literal word, such as Slack's `command`, decides.
+        if len(placement) < len(entry):  # A literal word such as Slack's `command` matched, so ignore the rest.
             return [placement]
         placements.append(placement)
     return placements
@@ -191,6 +201,7 @@ def _with_field(text: bytes, path: Sequence[str], value: str | int) -> bytes:
         parent = msgspec.json.decode(text, type=dict[str, msgspec.Raw] | list[msgspec.Raw])
     except _NOT_JSON:
         return text
+    # A missing parent is created as an array if the next step is the index 0.
     empty = b"[]" if rest and rest[0] == "0" else b"{}"
     if isinstance(parent, dict):
         parent[step] = msgspec.Raw(_with_field(bytes(parent.get(step, empty)), rest, value))

@@ -1,4 +1,4 @@
-"""Route events that had matched no routing rule again, with the current rules."""
+"""Apply the current routing rules to unrouted events, which matched no rule when they arrived."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None,
 async def current_rules(requeuer: Requeuer) -> RuleSet:
     (row,) = await requeuer.fetch("tenant_rules")
     return RuleSet(
-        row["rules"],
+        row["rules"],  # The version of the rules.
         tuple(
             read_rule(endpoint, name, requeuer.tenant, patterns, filter_text, channels, source)
             for endpoint, name, patterns, filter_text, channels, source in _RULES.decode(row["rules_json"] or "[]")
@@ -47,7 +47,10 @@ async def route_again(
     *,
     is_bulk: bool,
 ) -> tuple[list[NewDelivery], bool]:
-    """Create the deliveries of locked receipts, and close the receipts that only filters reject.
+    """Create deliveries for the events whose receipt rows the caller has `locked`.
+
+    If an event has subscribers but their filters or channels all reject it, close its receipt as `no_subscribers`. An
+    event that still has no subscriber is left as it is.
 
     Return the deliveries, and whether some events were skipped because a limit on the work was reached.
     """
@@ -66,7 +69,7 @@ async def route_again(
             created.append(NewDelivery(delivery, row["id"], rule.endpoint_id, row["journal_day"]))
         if matched:
             fan_outs[row["id"]] = len(matched)
-        elif row["unrouted"]:
+        elif row["unrouted"]:  # Otherwise, the receipt is already closed.
             filtered_out.append(row["id"])
     if filtered_out:
         await requeuer.fetch("close_filtered_out", filtered_out)
@@ -80,7 +83,10 @@ async def route_again(
 async def _match(
     requeuer: Requeuer, locked: Sequence[asyncpg.Record], rules: RuleSet
 ) -> tuple[dict[UUID, Sequence[Rule]], bool]:
-    """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
+    """Return the rules that accept each event, by receipt ID, and whether some events were left unread.
+
+    An event is omitted if it has no subscriber or could not be checked. It has no rules if all subscribers reject it.
+    """
     subscribers: dict[UUID, Sequence[Rule]] = {}
     conditional: list[UUID] = []  # The events whose type alone does not decide, so that they must be read.
     for row in locked:
@@ -97,5 +103,6 @@ async def _match(
         subscribed = [rule for rule in subscribers[receipt] if rule.admits(event.source)]
         if subscribed:
             with suppress(TooComplex):  # The event stays in the dead-letter queue.
-                matches[receipt] = list(compress(subscribed, await apply_rules(subscribed, event)))
+                accepted = await apply_rules(subscribed, event)
+                matches[receipt] = list(compress(subscribed, accepted))
     return matches, bool(unread)

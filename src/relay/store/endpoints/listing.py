@@ -21,6 +21,7 @@ async def fetch_page(
     limit: int,
     source: str | None,
 ) -> list[asyncpg.Record]:
+    """Return a page of the endpoints of one tenant, of an organization and its customers, or of all tenants."""
     page = (before, limit, state)
     if isinstance(tenant, str):
         return await on(connection).fetch("list_endpoints", tenant, *page, search, source)
@@ -42,6 +43,7 @@ async def fetch_failing_page(
     limit: int,
     source: str | None,
 ) -> list[asyncpg.Record]:
+    """Like `fetch_page`, but return only the failing endpoints."""
     if isinstance(tenant, str):
         owner: str | None = tenant
         customers: list[str] | None = []

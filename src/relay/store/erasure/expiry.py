@@ -1,8 +1,8 @@
 """Erase payloads that are past their retention.
 
-Scans put events in a queue, so the append does no extra work and idle tenants cost nothing. When a payload is due, it
-is checked against the current settings. If its receipt is still open, it leaves the queue, and a trigger puts it back
-when the receipt closes. Tenants with due payloads take turns.
+A background scan puts events in an expiry queue, so storing an event takes no extra work and idle tenants cost nothing.
+When a payload is due, it is checked against the current settings. If its receipt is still open, it leaves the queue,
+and a trigger puts it back when the receipt closes. Tenants with due payloads take turns.
 """
 
 from __future__ import annotations

@@ -89,7 +89,7 @@ _PROBE_KILOBYTES = 1000
 SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 2_000, 60
 """Counting many scheduled deliveries is slow, so later measurements reuse the count.
 
-It is reused once for every `SCHEDULED_PER_MEASUREMENT` deliveries, and at most `MAX_SKIPPED_COUNTS` times.
+For every `SCHEDULED_PER_MEASUREMENT` deliveries counted, one more measurement reuses it, up to `MAX_SKIPPED_COUNTS`.
 """
 
 LAG_SCAN_SIZE = 20_000
@@ -121,12 +121,12 @@ class QueueReporter:
         self._measuring_seconds = measuring_seconds
         self._lag_scan_size = lag_scan_size
         self._lost = asyncio.Event()
-        self._oldest_open: dict[str, float] = {}
+        self._oldest_open_ages: dict[str, float] = {}
         self._counts_to_skip = 0
         self.scheduled: Mapping[str | None, int] = {}
-        """The scheduled deliveries of each organization's customers, and of all other tenants under None."""
+        """The number of scheduled deliveries of each organization's customers. None is the key of all other tenants."""
         self.activity: Mapping[str, CustomerActivity] = {}
-        """Each organization's customers, as of the last measurement."""
+        """The activity of each organization's customers, as of the last measurement."""
         self.backlog = 0
         """The pending deliveries at the last measurement, or 0 if none can be sent, as when all are paused."""
         connection.add_termination_listener(lambda _: self._lost.set())
@@ -146,15 +146,16 @@ class QueueReporter:
             timeout=timeout,
         )
         assert row is not None, "expected one row, got none"
-        late = await _max_lag(connection, self._lag_scan_size, timeout) if row["pending"] else None
+        lag = await _max_lag(connection, self._lag_scan_size, timeout) if row["pending"] else None
         dead = await on(connection).fetch("dead_by_consumer", timeout=timeout) if row["dead"] else []
         breakers = await on(connection).fetch("open_breakers", timeout=timeout)
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
-        self.backlog = row["pending"] if row["in_flight"] or late is not None else 0
+        self.backlog = row["pending"] if row["in_flight"] or lag is not None else 0
         # This maps each tenant to the age of its oldest open receipt, and whether the tenant is a customer.
         ages = json.loads(row["oldest_open_ages"] or "{}")
-        self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
+        self._oldest_open_ages = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
+        non_customer_ages = [age for age, is_customer in ages.values() if not is_customer]
         return QueueMeasured(
             pending=row["pending"],
             scheduled=await self._count_scheduled(),
@@ -162,8 +163,8 @@ class QueueReporter:
             leases_expired=row["leases_expired"],
             dead=row["dead"],
             # The lag is zero if every endpoint with a backlog is paused, disabled or removed.
-            oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
-            oldest_open_receipt_age=max([0.0, *(age for age, is_customer in ages.values() if not is_customer)]),
+            oldest_pending_age=max(lag or 0.0, 0.0) if row["pending"] else math.nan,
+            oldest_open_receipt_age=max([0.0, *non_customer_ages]),
             dead_by_consumer=tuple((count[0], count[1]) for count in dead),
             open_breakers=tuple(dict.fromkeys(breaker["name"] for breaker in breakers)),
             default_partition_rows=row["default_partition_rows"],
@@ -189,7 +190,7 @@ class QueueReporter:
 
     async def save_oldest_open(self) -> None:
         """Store the age of each tenant's oldest open receipt, as of the last measurement."""
-        oldest = self._oldest_open
+        oldest = self._oldest_open_ages
         await on(self.connection).execute(
             "save_oldest_open", list(oldest), list(oldest.values()), timeout=self._measuring_seconds
         )
@@ -222,7 +223,7 @@ class HealthStore:
         self._database = database
         self._lag_scan_size = lag_scan_size
         self._pruned_at: datetime | None = None
-        self._silent_seconds = silent_seconds
+        self._idle_timeout_seconds = silent_seconds
         self._measuring_seconds = measuring_seconds
 
     async def check_writable(self) -> None:
@@ -312,7 +313,7 @@ class HealthStore:
             try:
                 if held:
                     await on(connection).execute(
-                        "set_reporter_timeouts", f"{self._silent_seconds:.0f}s", f"{self._measuring_seconds:.0f}s"
+                        "set_reporter_timeouts", f"{self._idle_timeout_seconds:.0f}s", f"{self._measuring_seconds:.0f}s"
                     )
                 yield QueueReporter(connection, self._lag_scan_size, self._measuring_seconds) if held else None
             except BaseException:

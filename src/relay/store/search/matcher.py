@@ -25,7 +25,7 @@ from relay.store.search.index import IdRange, is_late, millisecond_of
 
 _SAMPLE_EVENTS = 100
 _DIRECT_SHARE = 0.5
-"""If the caller has this share of the events, reading the journal in order costs less than looking up each event."""
+"""If the searched tenants have this share of the events, reading the journal in order beats looking up each event."""
 
 
 class SearchPass(IntEnum):
@@ -50,10 +50,14 @@ class Query:
 
     @property
     def caller(self) -> str:
-        return self.tenant if isinstance(self.tenant, str) else self.tenant.organization or "*"
+        """The tenant or organization that is searching, or "*" for a search of all tenants."""
+        if isinstance(self.tenant, str):
+            return self.tenant
+        return self.tenant.organization or "*"
 
     @property
     def subject(self) -> bytes | None:
+        """The digest of the text as an event's subject, or None if the text is not a valid subject."""
         try:
             return subject_digest(self.text)
         except InvalidSubject:
@@ -96,6 +100,7 @@ class Matcher:
     def __init__(self, database: Database, query: Query, scope: Scope) -> None:
         self.scope = scope
         self.text = SearchText(query.text)
+        # The key into the word index: an organization and one of its tenants, only an organization, or empty for all.
         self.owner = [name for name in (scope.organization, query.tenant) if isinstance(name, str)]
         self._database = database
         self._query = query
@@ -104,20 +109,29 @@ class Matcher:
 
     @classmethod
     async def prepare(cls, database: Database, query: Query, before: UUID) -> Matcher:
-        within = (query.tenant, None) if isinstance(query.tenant, str) else (None, query.tenant.organization)
-        (scope,) = await database.fetch("search_scope", *within, query.subject, before, _SAMPLE_EVENTS, into=Scope)
+        """Load the query's scope. Its `share` is estimated from the newest events below the receipt ID `before`."""
+        tenant = query.tenant if isinstance(query.tenant, str) else None
+        organization = None if isinstance(query.tenant, str) else query.tenant.organization
+        (scope,) = await database.fetch(
+            "search_scope", tenant, organization, query.subject, before, _SAMPLE_EVENTS, into=Scope
+        )
         return cls(database, query, scope)
 
     async def candidates(
         self, filters: ReceiptFilter, within: IdRange, events: int, max_bytes: int
     ) -> tuple[list[Candidate], UUID]:
-        """Examine the range's newest events. Return those that may match, and the lowest ID covered."""
+        """Examine the range's newest events. Return those that may match, and the lowest ID covered (the floor).
+
+        `events` and `max_bytes` limit the size of this window.
+        """
         receipts: Sequence[UUID] | None = None
         if self.scope.share >= _DIRECT_SHARE and filters.is_only_time:
+            # Find only the window's bounds. The query below then reads the journal between them.
             ((newest, oldest, is_full),) = await self._database.fetch("search_window", *within, events)
             floor = millisecond_of(oldest).first if is_full else None
             days = IdRange(oldest, newest).days() if newest else []
         else:
+            # List the receipts that pass the filters. The query below then looks up each one.
             async with self._database.snapshot() as connection:
                 scan, _ = await receipt_scan(connection, self._query.tenant, filters, within.first)
                 floor, receipts = await scan(within.end, events, events)
@@ -162,28 +176,36 @@ class Matcher:
             return SearchPass.SUBJECT, Match("subject", "", text, "")
         if event.payload is not None:
             return await self._match_text(event, event.payload)
+        # The payload is large. Wait for memory to hold it, then load it.
         async with turn(self._query.caller, event.size):
             day = ids.day_of(event.receipt_id)
             payload = await self._database.fetch_value("read_searched_payload", day, event.receipt_id)
             return None if payload is None else await self._match_text(event, payload)
 
     async def _match_text(self, event: Candidate, payload: bytes) -> tuple[SearchPass, Match] | None:
+        """Find the text in the event's ID or payload, and choose the pass.
+
+        The event belongs to `WORDS` if the word index is certain to find it, and otherwise to `REST`.
+        """
         text, in_form = self.text, is_form(event.content_type)
         found = text.find("event_id", event.event_id.encode())
         for start in range(0, len(payload), INDEXED_BYTES):
             await self._pacer.pause()
             # Prefer a match of whole words. After the payload's first piece, stop looking once there is any match.
-            if found is None or not (found.whole or start):
+            if found is None or (start == 0 and not found.whole):
                 in_payload = text.find("payload", payload, start, in_form=in_form)
                 if found is None or (in_payload and in_payload.whole):
                     found = in_payload
         if found is None:
             return None
-        indexed = words(tokens(readable(event.event_id, event.content_type, payload)))
-        has_words = bool(text.words) and text.words <= indexed
-        if has_words or (text.words and len(payload) <= INDEXED_BYTES and b"\0" not in payload):
-            # `find` checks only adjacent characters. Words also allow for escapes, and punctuation in an identifier.
-            both = b"%b %b" % (event.event_id.encode(), payload)
-            found = found._replace(whole=has_words or text.has_folded_words(both, in_form=in_form))
-        is_in_index = has_words and not is_late(event.receipt_id, event.committed_at)
+        indexed_words = words(tokens(readable(event.event_id, event.content_type, payload)))
+        has_all_words = bool(text.words) and text.words <= indexed_words
+        # `find` sets `whole` from the adjacent characters alone. Comparing words is more accurate, because it allows
+        # for escapes, and for punctuation in an identifier.
+        if has_all_words:
+            found = found._replace(whole=True)
+        elif text.words and len(payload) <= INDEXED_BYTES and b"\0" not in payload:  # The payload is short text.
+            id_and_payload = b"%b %b" % (event.event_id.encode(), payload)
+            found = found._replace(whole=text.has_folded_words(id_and_payload, in_form=in_form))
+        is_in_index = has_all_words and not is_late(event.receipt_id, event.committed_at)
         return (SearchPass.WORDS if is_in_index else SearchPass.REST), found

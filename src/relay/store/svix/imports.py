@@ -41,6 +41,6 @@ class ImportStore:
     async def save(
         self, kind: Kind, tenant: str, key: str, changes: Mapping[str, object], created_at: datetime | None
     ) -> bool:
-        """Change an item's record, and return whether the item exists."""
+        """Change an item's record, and return whether the item exists. An earlier `created_at` backdates the item."""
         document = msgspec.json.encode(changes).decode()
         return bool(await self._database.fetch_value(_RECORD[kind], tenant, key, document, created_at))

@@ -51,9 +51,9 @@ class ChatNotice:
         while notice.parts != (_OMITTED,) and not fits(notice):
             parts = list(notice.parts)
             prose_lengths = [0 if part.is_code else len(part.text) for part in parts]
-            length, index = max(zip(prose_lengths, range(len(parts)), strict=True))
-            if length > _MIN_PROSE_LENGTH:
-                parts[index] = Part(truncate(parts[index].text, length * 9 // 10, LengthUnit.CODE_POINTS))
+            longest, index = max(zip(prose_lengths, range(len(parts)), strict=True))
+            if longest > _MIN_PROSE_LENGTH:
+                parts[index] = Part(truncate(parts[index].text, longest * 9 // 10, LengthUnit.CODE_POINTS))
             else:
                 if parts[-1] == _OMITTED:
                     parts.pop()
@@ -69,7 +69,7 @@ class _Payload(msgspec.Struct, forbid_unknown_fields=True):
 
 
 def read_notice(claimed: ClaimedDelivery) -> ChatNotice | None:
-    """Return None for any other event, and for a notice that a script has turned into other data."""
+    """Parse a delivery's notice. Return None for any other event, or if a script has turned it into other data."""
     if not is_notice(claimed.type, claimed.source) or len(claimed.payload) > _MAX_PAYLOAD_BYTES:
         return None
     try:

@@ -33,7 +33,7 @@ class Exchange:
     port: int
     vhost: str
     name: str
-    # None stands for each event's type.
+    # None means that each event's type is its routing key.
     routing_key: str | None
 
     @property
@@ -49,7 +49,8 @@ class Exchange:
         parameters = {"exchange": self.name or None, "routing_key": self.routing_key}
         query = "&".join(f"{name}={quote(value, safe='')}" for name, value in parameters.items() if value is not None)
         vhost = "" if self.vhost == "/" else quote(self.vhost, safe="")
-        return f"{self.scheme}://{self.server.removesuffix(f':{PORTS[self.scheme]}')}/{vhost}?{query}"
+        default_port = f":{PORTS[self.scheme]}"
+        return f"{self.scheme}://{self.server.removesuffix(default_port)}/{vhost}?{query}"
 
 
 def check_exchange(url: str, policy: EgressPolicy) -> Exchange | EgressRejection:
@@ -84,7 +85,7 @@ def parse_exchange(url: str, url_format: str = URL_FORMAT) -> Exchange:
     if not _EXCHANGE.fullmatch(name):
         raise ValueError(f"the exchange must be at most {MAX_NAME_BYTES} letters, digits, spaces or any of -_.:@#,/+")
     vhost = _decode(parts["vhost"] or "/", "virtual host", MAX_NAME_BYTES)
-    routing_key = key and _decode(key, "routing key", MAX_SHORT_STRING_BYTES)
+    routing_key = _decode(key, "routing key", MAX_SHORT_STRING_BYTES) if key else key
     return Exchange(scheme, server.host, server.port, vhost, name, routing_key)
 
 

@@ -14,15 +14,17 @@ from relay.transports.chat.text import ELLIPSIS, LengthUnit, truncate
 from relay.transports.chat.written import MessageFields, check_limit, count_items
 
 _EVERYONE = "(?:channel|everyone|group|here)"
-# Slack also finds a bare `@here` in a text object, unless that is `verbatim`. One in a link's path is harmless.
+# Matches `<!here` or `<!subteam`, the `<@` of a user's mention, and a bare `@here`. Slack treats the last as a mention
+# in a text object that is not `verbatim`.
 _STEMS = rf"<!(?:{_EVERYONE}|subteam)|<@(?!{_EVERYONE})|(?<![a-z0-9])@{_EVERYONE}(?![a-z0-9])"
-# The second pattern also matches any `@handle`.
-_MENTION, _MENTION_OR_HANDLE = (
-    re.compile(
-        rf"https?://[\w.-]+(?:/[\w.-]+)*/@|(?P<stem>{stems})[a-z0-9^]*(?:[-._][a-z0-9]+)*", re.IGNORECASE | re.ASCII
-    )
-    for stems in (_STEMS, rf"{_STEMS}|(?<![a-z0-9/=])@(?=[a-z0-9])")
-)
+# Matches the @ of any `@handle`, but not that of an email address.
+_HANDLE_STEM = r"(?<![a-z0-9/=])@(?=[a-z0-9])"
+# An @ in a link's path, as in `https://example.com/@here`, is harmless. It matches without a stem, and so is skipped.
+_AT_IN_LINK = r"https?://[\w.-]+(?:/[\w.-]+)*/@"
+_AFTER_STEM = r"[a-z0-9^]*(?:[-._][a-z0-9]+)*"
+_FLAGS = re.IGNORECASE | re.ASCII
+_MENTION = re.compile(rf"{_AT_IN_LINK}|(?P<stem>{_STEMS}){_AFTER_STEM}", _FLAGS)
+_MENTION_OR_HANDLE = re.compile(rf"{_AT_IN_LINK}|(?P<stem>{_STEMS}|{_HANDLE_STEM}){_AFTER_STEM}", _FLAGS)
 
 FIELDS = MessageFields(
     text="text",
@@ -45,20 +47,21 @@ _MAX_ITEMS_IN = {"section": ("fields", 10), "context": ("elements", 10), "action
 
 _MENTION_ELEMENTS = {"broadcast": "range", "usergroup": "usergroup_id", "user": "user_id"}
 """The mentions in rich text, each with the field that says who is meant."""
-# An entity or a handle that truncation cut short. A cut handle could be another mention.
+# An entity (such as `&amp;`) or a handle that truncation cut short. A cut handle could be another mention.
 _CUT_TOKEN = re.compile(rf"(?:&[a-z]{{0,4}}|@\w{{0,8}})(?={ELLIPSIS}\Z)")
 
 
 def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
     check_limit(count_items(message, "blocks"), _MAX_BLOCKS, "blocks")
     check_limit(count_items(message, "attachments"), _MAX_ATTACHMENTS, "attachments")
-    mentions = _MENTION_OR_HANDLE if message.get("link_names") or message.get("parse") == "full" else _MENTION
+    links_handles = message.get("link_names") or message.get("parse") == "full"
+    mentions = _MENTION_OR_HANDLE if links_handles else _MENTION
     finished = {name: _finish(value, authorship, mentions, _MAX_BLOCK_TEXT_LENGTH) for name, value in message.items()}
     return _shorten(finished, _MAX_TEXT_LENGTH)
 
 
 def _finish(value: object, authorship: Authorship, mentions: re.Pattern[str], limit: int) -> object:
-    """Rewrite a part of a message. `limit` applies to the text objects in it."""
+    """Disarm the copied mentions in a part of a message, and shorten its text objects to `limit`."""
     if isinstance(value, str):
         return authorship.disarm(value, mentions)
     if isinstance(value, list):
@@ -71,12 +74,13 @@ def _finish(value: object, authorship: Authorship, mentions: re.Pattern[str], li
         check_limit(count_items(value, items), max_items, f"{items} in one {kind} block")
     if kind == "mrkdwn" and value.get("verbatim") is not True:
         mentions = _MENTION_OR_HANDLE  # Slack turns a user group's handle into a mention.
-    target = _MENTION_ELEMENTS.get(kind)
-    # Many events have a field named `user`, so that word does not show where an element came from.
-    if target in value:
+    target_field = _MENTION_ELEMENTS.get(kind)
+    if target_field in value:
+        # A mention element becomes plain text unless the script wrote its type. Many events have a field named `user`,
+        # so for that type, the script must contain `user_id` instead.
         is_from_script = authorship.names("user_id") if kind == "user" else authorship.wrote(kind)
         if not is_from_script:
-            value = {"type": "text", "text": f"@{value[target]}"}
+            value = {"type": "text", "text": f"@{value[target_field]}"}
     limits = {"fields": _MAX_FIELD_LENGTH, "text": _MAX_LENGTH_IN.get(kind, limit)}
     finished = {name: _finish(part, authorship, mentions, limits.get(name, limit)) for name, part in value.items()}
     return _shorten(finished, limit) if kind in ("mrkdwn", "plain_text") else finished
