@@ -155,8 +155,8 @@ async def _run_bulk(
     ctx: Context, selection: DeadLettersWanted, key: RequestKey | None, *, discard: bool
 ) -> Idempotent[DeadLettersCounted]:
     matching = store_filter(selection)
-    listing = paginator_for("dead letters, the oldest first", matching)
-    after = None if selection.cursor is None else listing.read_cursor(selection.cursor)
+    paginator = paginator_for("dead letters, the oldest first", matching)
+    after = None if selection.cursor is None else paginator.read_cursor(selection.cursor)
 
     async def work(redrive: RedriveTransaction) -> DeadLettersCounted:
         apply = redrive.bulk.discard if discard else redrive.bulk.redrive
@@ -166,7 +166,7 @@ async def _run_bulk(
             count=counted.count,
             more=counted.more,
             maybe_outdated=counted.maybe_outdated,
-            next_cursor=None if counted.next is None else listing.write_cursor(counted.next),
+            next_cursor=None if counted.next is None else paginator.write_cursor(counted.next),
             as_of=timestamps.write(await redrive.as_of()),
         )
 
@@ -203,6 +203,7 @@ async def _run_once(
 async def _with_retries(
     ctx: Context, key: RequestKey | None, work: Callable[[RedriveTransaction], Awaitable[StoredResponse]]
 ) -> RedriveResult:
+    """Run `work` in a transaction. Retry after a lock conflict, or while another call with the same key is running."""
     runtime = ctx.deps.runtime
     deadline = runtime.monotonic() + _WAIT_SECONDS
     attempts_left, pause = _MAX_ATTEMPTS, _PAUSE_SECONDS

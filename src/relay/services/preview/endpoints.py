@@ -1,7 +1,10 @@
 """Preview a change to an endpoint: run recent events through its present and its proposed rule and script.
 
-An endpoint's rule is its event types, source, channels and filter. A `Treatment` is what one version of the endpoint
-does with an event: it sends it, does not route it, or its script cancels it or fails.
+An endpoint's rule is its event types, source, channels and filter. A `Treatment` is an event's outcome under one
+version of the endpoint: sent, not routed, canceled by the script, or failed in the script.
+
+A `Proposal` is the whole change, which can also affect sources. A `Trial` is one run of a preview, and its `tally`
+collects the results. The tally's `gaps` are notes on the limits of those results.
 """
 
 from __future__ import annotations
@@ -38,15 +41,15 @@ _MAX_SOURCES = 5
 
 
 class _Result(NamedTuple):
-    """What one version of an endpoint does with an event.
+    """An event's treatment by one version of an endpoint, with the explanations that a preview can show.
 
-    `reason` says why the event is not sent. `if_lifted` is shown instead if this is the old result, and the new version
-    would get the event.
+    `reason` says why the event is not sent. `reason_if_added` is shown if this is the old version's result, and the new
+    version would get the event.
     """
 
     treatment: Treatment
     reason: str = ""
-    if_lifted: str = ""
+    reason_if_added: str = ""
 
 
 _SENT = _Result(Treatment.SENT)
@@ -63,33 +66,34 @@ _CANCELED = _Result(Treatment.CANCELED, "The script cancels it.", "The script wo
 
 @dataclass(frozen=True, slots=True)
 class _Version:
-    """An endpoint before or after the change."""
+    """An endpoint before or after the change. The old version has an empty `proposal`."""
 
     config: EndpointConfig
     rule: Rule
-    is_skipping: bool
+    is_skipping: bool  # The endpoint is disabled, and skips events instead of holding them.
     script: Script | None
-    has_restricted_author: bool
-    hides_errors: bool
+    has_restricted_author: bool  # A customer wrote the script, and the portal's restrictions apply to it.
+    hides_errors: bool  # The caller may not see the script's error messages.
     proposal: Proposal
 
     def type_of(self, event: SampledEvent | FilterInput) -> str:
         """Return the event's type as it would be after a proposed change to its source's `type_prefix`."""
-        old, new = self.proposal.type_prefixes.get(event.source, ("", ""))
-        return new + event.type.removeprefix(old) if event.type.startswith(old) else event.type
+        old_prefix, new_prefix = self.proposal.type_prefixes.get(event.source, ("", ""))
+        return new_prefix + event.type.removeprefix(old_prefix) if event.type.startswith(old_prefix) else event.type
 
-    def sees(self, content: FilterInput) -> FilterInput:
+    def as_received(self, content: FilterInput) -> FilterInput:
         """Return the event as it would arrive. An unchanged one keeps its parsed payload."""
         event_type = self.type_of(content)
         return content if event_type == content.type else replace(content, type=event_type)
 
-    def is_for(self, event: SampledEvent) -> bool:
+    def subscribes_to(self, event: SampledEvent) -> bool:
         """Return whether the endpoint subscribes to the event's source and type."""
         return self.rule.admits(event.source) and subscribes(self.rule.patterns, self.type_of(event), event.source)
 
-    def is_offered(self, event: SampledEvent) -> bool:
+    def reaches_channel_check(self, event: SampledEvent) -> bool:
         """Return whether only the channels and the filter can keep the event from the endpoint."""
-        return self.is_for(event) and event.source not in self.proposal.removed_sources and not self.is_skipping
+        keeps_source = event.source not in self.proposal.removed_sources
+        return self.subscribes_to(event) and keeps_source and not self.is_skipping
 
 
 def active_script(config: EndpointConfig) -> Script | None:
@@ -127,14 +131,15 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
             continue
         before, after = results
         kinds = effects(before.treatment, after.treatment)
-        reasons = {kind: before.if_lifted if kind == "added" else after.reason for kind in kinds}
+        reasons = {kind: before.reason_if_added if kind == "added" else after.reason for kind in kinds}
         if after is _UNLABELED and "removed" in kinds:
             tally.unlabeled[event.receipt] = event
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
         if before.treatment is Treatment.FAILED and after.treatment is Treatment.FAILED:
             still_failing += 1
-        if new and new.is_offered(event):
-            routed.append(Routed(event, before.treatment.is_wanted, after.treatment is not Treatment.NOT_ROUTED))
+        if new and new.reaches_channel_check(event):
+            matches_new_rule = after.treatment is not Treatment.NOT_ROUTED
+            routed.append(Routed(event, before=before.treatment.is_wanted, after=matches_new_rule))
     if new:
         tally.unreached += find_unreached(name, old.config.channels if old else None, new.config.channels, routed)
     if still_failing:
@@ -145,14 +150,16 @@ async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) ->
     """Return events whose type and source either version subscribes to."""
     ctx, limit, rules = trial.ctx, trial.max_events, [version.rule for version in versions]
     groups = [await trial.sampler.for_change(rules, limit)]
-    sources = sorted(filter(rules[0].admits, {*proposal.type_prefixes, *proposal.removed_sources}))
+    # Also sample each source that the proposal changes or deletes, unless the endpoint is limited to another one.
+    changed_sources = {*proposal.type_prefixes, *proposal.removed_sources}
+    sources = sorted(filter(rules[0].admits, changed_sources))
     if len(sources) > _MAX_SOURCES:
         trial.tally.gaps.append(f"The sample may lack quiet sources, because over {_MAX_SOURCES} sources change.")
     samples = ctx.deps.store(StoredEvents).samples
     groups += [list(await samples.of_source(ctx.tenant, source, limit)) for source in sources[:_MAX_SOURCES]]
     candidates = await trial.describe([ctx.tenant], interleave(groups))
-    events = [event for event in candidates if any(version.is_for(event) for version in versions)]
-    # A notice is addressed to one endpoint, whichever others subscribe to its type.
+    events = [event for event in candidates if any(version.subscribes_to(event) for version in versions)]
+    # A notice goes to only one endpoint, even if others subscribe to its type. Keep only this endpoint's notices.
     others_notices = {event.receipt for event in events if is_notice(event.type, event.source)}
     if others_notices:
         others_notices -= set(await samples.of_endpoint(rules[0].endpoint_id, limit))
@@ -162,14 +169,16 @@ async def _sample(trial: Trial, proposal: Proposal, versions: list[_Version]) ->
 async def _load_version(
     ctx: Context, endpoint: Endpoint | None, config: EndpointConfig, proposal: Proposal
 ) -> _Version:
-    script, is_restricted, hides_errors = active_script(config), False, False
+    script = active_script(config)
+    is_restricted = hides_errors = False
     if endpoint and script:
         hides_errors = portal.hides_script(ctx.customer_access, config) or not await has_control(ctx, endpoint)
         stored = endpoint.config.transformation
         if script.by_customer and stored and stored.script == script:
+            # The script is unchanged, so its author is whoever wrote the stored revision.
             is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision)
         else:
-            is_restricted = ctx.is_restricted
+            is_restricted = ctx.is_restricted  # The caller would be the author.
         is_restricted = script.by_customer and (is_restricted or config.public_only)
     is_disabled = endpoint is not None and endpoint.state is EndpointState.DISABLED
     is_skipping = is_disabled and config.when_disabled is WhenDisabled.SKIP
@@ -180,7 +189,7 @@ async def _load_version(
 async def _compare(
     ctx: Context, old: _Version | None, new: _Version | None, event: SampledEvent, content: FilterInput | None
 ) -> tuple[_Result, _Result] | None:
-    """Return both results, or None if they depend on missing content."""
+    """Return the old and the new version's results, or None if they depend on content that is unavailable."""
     before, after = _route(old, event, content), _route(new, event, content)
     if before is None or after is None:
         return None
@@ -188,7 +197,7 @@ async def _compare(
         has_script = any(version.script for version in (old, new) if version)
         return None if has_script and after is _SENT else (before, after)
     if old and new and before is after and _runs_alike(old, new, content):
-        return before, after
+        return before, after  # Both versions would have the same result, so the script need not run.
     if old and before is _SENT:
         before = await _transform(ctx, old, event.receipt, content)
     if new and after is _SENT:
@@ -197,14 +206,19 @@ async def _compare(
 
 
 def _route(version: _Version | None, event: SampledEvent, content: FilterInput | None) -> _Result | None:
-    """Apply the rule one condition at a time, to find the one that excludes the event."""
-    if version is None or version.is_skipping:
-        return _SKIPPING if version else _ABSENT
+    """Apply the rule one condition at a time, to find the one that excludes the event.
+
+    Return None if the decision needs channels or a payload that are unavailable.
+    """
+    if version is None:
+        return _ABSENT
+    if version.is_skipping:
+        return _SKIPPING
     rule = version.rule
     if event.source in version.proposal.removed_sources:
         return _NO_SOURCE
-    empty = FilterInput(event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels)
-    given = version.sees(content or empty)
+    no_payload = FilterInput(event.event_id, event.type, event.source, event.received_at, b"", channels=event.channels)
+    given = version.as_received(content or no_payload)
     exclusion = exclusion_before_filter(rule, given)
     if exclusion is ExclusionReason.EVENT_TYPES:
         return _TYPE
@@ -227,16 +241,15 @@ def _runs_alike(old: _Version, new: _Version, content: FilterInput) -> bool:
         return False
     if old.script is None:
         return True
-    before, after = (
-        script_input(version.config, first_attempt(_NO_ID, version.sees(content))) for version in (old, new)
-    )
-    return before == after
+    old_input = script_input(old.config, first_attempt(_NO_ID, old.as_received(content)))
+    new_input = script_input(new.config, first_attempt(_NO_ID, new.as_received(content)))
+    return old_input == new_input
 
 
 async def _transform(ctx: Context, version: _Version, receipt: UUID, content: FilterInput) -> _Result:
     if version.script is None:
         return _SENT
-    claimed = first_attempt(version.rule.endpoint_id, version.sees(content), receipt)
+    claimed = first_attempt(version.rule.endpoint_id, version.as_received(content), receipt)
     given, result = await run_script(
         ctx, version.config, version.script, claimed, has_restricted_author=version.has_restricted_author
     )

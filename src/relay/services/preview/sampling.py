@@ -22,7 +22,7 @@ MAX_SCANNED = 10_000
 """Number of the newest events that are searched for a rule's types."""
 
 FIRST_SCANNED = 1_000
-"""A preview searches only this many, if the index of types can find the older ones."""
+"""A preview's first window. It widens to `MAX_SCANNED` if the search for older types hits a limit."""
 
 MAX_TYPES = 100
 """Number of a rule's types that are also looked up among older events."""
@@ -85,7 +85,7 @@ class Sampler:
         return interleave(group[: limit + 1] for group in groups)
 
     async def _scan_window(self) -> TypeByReceipt:
-        """Return the tenant's newest events. Widen the window first if a search for older types was cut."""
+        """Return the tenant's newest events. Widen the window first if a search for older types hit its limit."""
         if self.may_miss_types and self._window < MAX_SCANNED:
             self._window, self._recent = MAX_SCANNED, None
         if self._recent is None:
@@ -99,16 +99,17 @@ class Sampler:
         events = await self._scan_window()
         if len(events) == self._window:
             older = await self._look_up_types(rule, set(events.values()), limit)
-            recent = await self._scan_window()  # The lookup may have called for a wider window.
+            recent = await self._scan_window()  # This widens the window if the lookup hit a limit.
             events = recent | older
         if rule.source is not None:
-            events = await self._of_source(rule.source) | events
+            source_events = await self._of_source(rule.source)
+            events = source_events | events
         types = _matching_types(rule, events.values())
         return {receipt: event_type for receipt, event_type in events.items() if event_type in types}
 
     async def _of_source(self, source: str) -> TypeByReceipt:
         events = await self._samples.of_source(self._tenant, source, self._window)
-        # Other tenants' sources can have the same name, so a short result may be incomplete.
+        # Other tenants' sources can have the same name, so a short result may be incomplete. Search further back.
         if len(events) < self._window and self._window < MAX_SCANNED:
             events = await self._samples.of_source(self._tenant, source, MAX_SCANNED)
         return events
@@ -121,7 +122,7 @@ class Sampler:
             self.may_miss_types = True
         by_priority = sorted(older_types) + sorted(types & recent_types)
         chosen = by_priority[:MAX_TYPES]
-        # The types share twice the limit, but no type gets much more than the limit.
+        # Divide twice the limit among the types. Dividing by at least 2 keeps a single type's share near the limit.
         share = 1 + 2 * limit // max(len(chosen), 2)
         keys = [(self._tenant, event_type) for event_type in chosen]
         receipts_by_key = await self._samples.of_types(keys, max(share, EVENTS_OF_EACH_TYPE))

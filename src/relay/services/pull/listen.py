@@ -3,8 +3,8 @@
 A listener's only state is a journal position, which the client keeps. It creates no endpoint and no delivery, so it
 cannot affect a receipt or a signal, and it leaves nothing to clean up.
 
-An event is returned only after the quorum has confirmed it. The `barrier` waits for that. It needs PostgreSQL's
-`timeline` from before the read, so that it cannot confirm an event that a failover lost.
+An event is returned only after the quorum has confirmed it. The `barrier` waits for that. It is given PostgreSQL's
+`timeline` from before the read. A failover changes the timeline, so an event that it lost is never confirmed.
 """
 
 from __future__ import annotations
@@ -85,6 +85,7 @@ class ListenedEvent(ResponseModel):
     def of(
         cls, event: FeedEvent, options: Mapping[str, Any], vendor: ListenedVendor | None, *, is_skipped: bool
     ) -> ListenedEvent:
+        """Describe an event. `options` has the signature profile and format of the endpoint that would get it."""
         return cls(
             receipt_id=ids.write(ids.RECEIPT, event.receipt_id),
             event_id=event.event_id,
@@ -123,18 +124,19 @@ async def listen(
         event = await stored_event(ctx, ids.parse(ids.RECEIPT, options.receipt_id))
         if options.sources and event.source not in options.sources:
             raise invalid([FieldError("/receipt_id", "The event is from another source.")])
-        return await _page(ctx, options.sources, [event], event.number)
+        return await _build_page(ctx, options.sources, [event], event.number)
     feed, after = ctx.deps.store(JournalFeed), options.after
     with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
         while True:
             timeline = ctx.deps.barrier.timeline
             head = await feed.head(ctx.tenant)
-            # A failover can move the head back.
+            # The head is the journal's latest position. A failover can move it back.
             after = head.number if after is None else min(after, head.number)
-            receipts, after = await _select(ctx, options, after, head)
+            receipts, after = await _select_receipts(ctx, options, after, head)
             if receipts or not await poll.wait(ctx.deps.feed_watcher, JournalPosition(head.partition, after)):
                 break
-    return await _page(ctx, options.sources, await _confirmed(ctx, receipts, timeline) if receipts else [], after)
+    events = await _read_confirmed(ctx, receipts, timeline) if receipts else []
+    return await _build_page(ctx, options.sources, events, after)
 
 
 async def stored_event(ctx: Context, receipt_id: UUID) -> FeedEvent:
@@ -142,13 +144,13 @@ async def stored_event(ctx: Context, receipt_id: UUID) -> FeedEvent:
     timeline = ctx.deps.barrier.timeline
     # Read the event before the confirmation too, so that the confirmation covers its commit.
     await get_payload(ctx.client, receipt_id)
-    events = await _confirmed(ctx, [receipt_id], timeline)
+    events = await _read_confirmed(ctx, [receipt_id], timeline)
     if not events:
         raise reject(ErrorCode.PAYLOAD_ERASED, "The payload has expired or was erased.")
     return events[0]
 
 
-async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> list[FeedEvent]:
+async def _read_confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> list[FeedEvent]:
     if not await is_replicated(ctx.deps.barrier, timeline):
         raise ProblemError(NOT_REPLICATED)
     # Relay voids (withdraws) an event that the quorum did not confirm in time. That cannot happen after this
@@ -156,31 +158,41 @@ async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> l
     return await ctx.deps.store(JournalFeed).events(ctx.tenant, receipts)
 
 
-async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
-    """Build a response that gives each event the signature profile and format of its real deliveries."""
+async def _build_page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
+    """Build a response that gives each event the signature profile and format of its real deliveries.
+
+    They come from a handler of the event's source, or else from the newest HTTP endpoint that subscribes to the event,
+    or else from the defaults for a new endpoint. `sources` are the names that the listener asked for.
+    """
     subscriptions = await ctx.endpoints.subscriptions(ctx.tenant)
     webhooks = [subscription for subscription in subscriptions if DRIVERS[subscription.transport].is_webhook]
     defaults = await inherited_defaults(ctx)
     default_profile = SignatureProfile(defaults.get("signature", SignatureProfile.RELAY))
-    linked = {event.source for event in events}.intersection(webhook.source for webhook in webhooks)
-    handlers = {name: await Handlers.load(ctx, name, is_selected=name in sources) for name in linked.union(sources)}
-    subscribers = [_newest_subscriber(event, webhooks) for event in events]
-    wanted = {subscriber for subscriber in subscribers if subscriber}
-    loaded = await ctx.endpoints.get_many(ctx.tenant, wanted) if wanted else []
-    endpoints = {endpoint.id: endpoint for endpoint in loaded}
+
+    sources_with_handlers = {event.source for event in events}.intersection(webhook.source for webhook in webhooks)
+    handlers: dict[str, Handlers] = {}
+    for name in sources_with_handlers.union(sources):
+        handlers[name] = await Handlers.load(ctx, name, is_selected=name in sources)
+
+    subscriber_ids = [_newest_subscriber(event, webhooks) for event in events]
+    ids_to_load = {subscriber_id for subscriber_id in subscriber_ids if subscriber_id}
+    subscribers = await ctx.endpoints.get_many(ctx.tenant, ids_to_load) if ids_to_load else []
+    subscribers_by_id = {endpoint.id: endpoint for endpoint in subscribers}
+
     data = []
-    for event, subscriber in zip(events, subscribers, strict=True):
-        source_handlers = handlers.get(event.source, Handlers([], None))
+    for event, subscriber_id in zip(events, subscriber_ids, strict=True):
+        source_handlers = handlers.get(event.source, Handlers(endpoints=[], vendor=None))
         receiver = source_handlers.endpoint_for(event)
-        if receiver is None and subscriber:
-            receiver = endpoints.get(subscriber)
-        options = defaults
+        if receiver is None and subscriber_id:
+            receiver = subscribers_by_id.get(subscriber_id)
+        signing = defaults
         if receiver is not None:
-            options = {name: getattr(receiver.config, name) for name in ("signature", *FORMAT_FIELDS)}
+            signing = {name: getattr(receiver.config, name) for name in ("signature", *FORMAT_FIELDS)}
         is_skipped = bool(sources) and await source_handlers.skip(event)
-        data.append(ListenedEvent.of(event, options, source_handlers.show_vendor(event), is_skipped=is_skipped))
-    configs = [handler.config for source in sources for handler in handlers[source].endpoints]
-    scripted = [config.name for config in configs if _has_script(config)]
+        data.append(ListenedEvent.of(event, signing, source_handlers.show_vendor(event), is_skipped=is_skipped))
+
+    handler_configs = [handler.config for source in sources for handler in handlers[source].endpoints]
+    scripted = [config.name for config in handler_configs if _has_script(config)]
     return ListenedEvents(
         data=data,
         signed_sources=[name for name in sources if handlers[name].signs_with_secret],
@@ -201,7 +213,9 @@ def _newest_subscriber(event: FeedEvent, subscriptions: Sequence[Subscription]) 
     return None
 
 
-async def _select(ctx: Context, options: ListenOptions, after: int, head: JournalPosition) -> tuple[list[UUID], int]:
+async def _select_receipts(
+    ctx: Context, options: ListenOptions, after: int, head: JournalPosition
+) -> tuple[list[UUID], int]:
     """Return the receipt IDs of the matching events that fit in one response, and the number to continue after."""
     if head.number > after + MAX_BATCH:
         # Restoring a backup leaves a gap in the positions, which is too large to page through.

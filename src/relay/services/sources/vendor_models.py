@@ -131,7 +131,7 @@ class SourceLastRejection(ResponseModel):
 def vendor_fields(vendor: VendorRow, base_url: str, *, is_admin: bool) -> dict[str, Any]:
     """Return a vendor source's response fields. Only an admin gets those that are credentials."""
     token = vendor.url_token
-    if token is None and is_admin and vendor.secret is not None:
+    if token is None and is_admin and vendor.secret is not None:  # The URL's token is the source's secret.
         token = vendor.secret.expose()
     fields: dict[str, Any] = {
         "provider": vendor.provider,
