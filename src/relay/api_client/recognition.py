@@ -43,7 +43,8 @@ def is_relays_success(response: httpx.Response) -> bool:
     if response.request.method == "GET" and response.headers.get("content-type", "").startswith(_DOWNLOAD_TYPES):
         return True
     document = json_object(response) or {}
-    # Only a canceled replay or recovery has a body after a DELETE. An `id` would match too many other servers.
+    # A DELETE returns a body only if it cancels a replay or a recovery, and that body has `dry_run`. Accepting an `id`
+    # would match too many other servers.
     names = ["dry_run"] if response.request.method == "DELETE" else FIELDS
     return any(isinstance(document.get(name), FIELDS[name]) for name in names)
 

@@ -44,8 +44,10 @@ HEADROOM_BYTES = 32 * 1024 * 1024
 """The space that a manual backup leaves on the embedded database's volume, which is two WAL segments."""
 
 LOCK_SECONDS = 20
-"""How long `pg_dump` waits for a table before the backup releases its locks and starts again. It may be queued behind a
-statement that waits for the backup's other session, which is a deadlock that PostgreSQL cannot detect.
+"""How long `pg_dump` waits for a table before the backup releases its locks and starts again.
+
+A backup uses two database sessions. `pg_dump` may be queued behind a statement that waits for the other session, which
+is a deadlock that PostgreSQL cannot detect.
 """
 
 WATCH_SECONDS = 0.05
@@ -63,6 +65,7 @@ async def back_up(
     `programs` is a directory of PostgreSQL executables that replace the bundled ones to start the embedded server.
     """
     headroom = Headroom(settings.data_dir.expanduser(), HEADROOM_BYTES) if settings.database_url is None else None
+    # The stack keeps the dump's context open until the file is complete, so only a complete backup is recorded.
     async with AsyncExitStack() as stack:
         with file_errors(path), new_file(path, overwrite=overwrite) as file:
             dump = await stack.enter_async_context(_manual_dump(settings, str(path), programs, pg_dump, log))
@@ -139,7 +142,7 @@ class Dump:
     lock_seconds: int = LOCK_SECONDS
     stall_seconds: float = TIMEOUT_SECONDS
     size: int = 0
-    waiting_for: str | None = None
+    waiting_for: str | None = None  # The likely cause of a stall, for messages.
 
     def describe_progress(self) -> str:
         return format_size(self.size) + (f", waiting for {self.waiting_for}" if self.waiting_for else "")
@@ -182,6 +185,7 @@ class Dump:
 
     @asynccontextmanager
     async def _open(self) -> AsyncIterator[tuple[Database, DumpScope]]:
+        """Connect and find the schema to dump. Stop the block if the backup stalls."""
         async with (
             self.installation.database("relay backup", 3, timeout=TIMEOUT_SECONDS) as database,
             self._limit_stalls(database),
@@ -223,7 +227,7 @@ class Dump:
                 continue
             try:
                 self.waiting_for = await find_lock_wait(database, LOCK_QUERY_SECONDS)
-            except StoreUnavailable as error:  # The backup itself needs no third connection.
+            except StoreUnavailable as error:  # Only this check needs another connection, so the backup can go on.
                 self.waiting_for = f"pg_dump or the database (cannot check for locks: {error})"
 
     async def _run(
@@ -235,7 +239,8 @@ class Dump:
     ) -> None:
         """Run `pg_dump`, and start it again whenever it times out waiting for its locks.
 
-        It writes nothing until it has them, so a stream can start again too. `follow` waits for the process to finish.
+        It writes nothing until it has the locks, so a stream can start again too. `follow` waits for the process to
+        finish.
         """
         options = ["--format=custom", "--compress=1", "--encoding=UTF8", f"--schema={scope.schema}", *extra]
         options.append(f"--lock-wait-timeout={self.lock_seconds}s")
@@ -259,6 +264,7 @@ class Dump:
     async def _find_obstacles(
         self, database: Database, scope: DumpScope, file: Path, *, has_rows: bool = True
     ) -> list[str]:
+        """Return the obstacles of the dump in `file`, and warn about the tables that a restore may lack."""
         selection = await Archive(file, _pg_restore_beside(self.pg_dump)).select(has_rows=has_rows)
         if scope.unreadable:
             self.warn(f"Warning: the backup omits tables that Relay's role cannot read: {summarize(scope.unreadable)}")
@@ -266,6 +272,7 @@ class Dump:
             # The checks below would mistake that version's objects for another application's.
             self.warn("Warning: a later version of Relay has migrated the database. Restore this backup with that one.")
             return []
+        # `selection.entries` are Relay's objects, and `selection.others` are the rest of the schema.
         if tables := [str(entry) for entry in selection.others if entry.kind == "table"]:
             self.warn(
                 f"Warning: a restore skips these if the target lacks something that they need: {summarize(tables)}"
@@ -274,7 +281,7 @@ class Dump:
 
 
 async def _access_destination(work: Callable[[], None]) -> None:
-    """Run `work` in a thread. Convert its errors here, because the store would take them for a lost connection."""
+    """Run file I/O in a thread. Convert an `OSError` here, or the store would mistake it for a lost connection."""
     try:
         await in_thread(work)
     except OSError as error:

@@ -50,13 +50,15 @@ _COMMITS = CommitMode.SERVER_DEFAULT
 async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_restore: Path | None = None) -> Restore:
     """Fill an empty database from a backup, and migrate it. May raise `CannotRun` or `SettingsError`."""
     check_database(settings)
+    is_embedded = settings.database_url is None
     directory = settings.data_dir.expanduser().absolute()
     archive = Archive(path, pg_restore or configured_program(settings, "pg_restore"))
     async with show_progress(log, lambda: f"Checking {path}: {format_size(archive.bytes_read)} of rows"):
         contents = await archive.inspect()
     total = format_size(archive.bytes_read)
-    archive.bytes_read = 0
+    archive.bytes_read = 0  # The restore reads the file again, and shows its own progress.
     try:
+        # Called only to reject a backup whose migrations this version cannot continue from.
         pending_migrations(contents.migrations, migrations())
     except NotMigrated as error:
         raise CannotRun(f"Cannot restore {path}: {error}.") from error
@@ -64,7 +66,7 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
     selection = contents.selection
     warn_of_new_database(settings, log)
     async with AsyncExitStack() as stack:
-        if settings.database_url is None:
+        if is_embedded:
             await stack.enter_async_context(local_database(settings, count_replicas(directory), log=log, warn=log))
         installation = find_installation(settings)
         async with (
@@ -76,11 +78,11 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
                     await _restore_others(loaded, archive, selection, log)
         if loaded.schema != selection.schema:
             log(f"The backup's schema {selection.schema} was restored as {loaded.schema}, which this connection uses")
-        if settings.database_url is None:
+        if is_embedded:
             forget_external_database(directory)
         await _migrate(installation, log)
-        disk = None if settings.database_url is not None else await _forecast_disk(settings, installation, log)
-    if settings.database_url is None and read_keys(directory) is None:
+        disk = await _forecast_disk(settings, installation, log) if is_embedded else None
+    if is_embedded and read_keys(directory) is None:
         log(f"Keep RELAY_SECRET_KEYS set when you start Relay, or put the keys in {directory / KEY_FILE}")
     if disk is not None:  # The server has stopped, so it has deleted the WAL that it no longer needs.
         _warn_of_little_space(disk.cached_status(), log)

@@ -35,7 +35,8 @@ async def diagnose_limits(database: Database, endpoint: str | None) -> Findings:
     selected = []
     for backlog, tenant_name, tenant_uid in limited:
         if endpoint in (None, backlog.endpoint_id, backlog.consumer):
-            subject, text = Subject(backlog.tenant, backlog.consumer), describe_bottleneck(backlog)
+            subject = Subject(backlog.tenant, backlog.consumer)
+            text = describe_bottleneck(backlog)
             selected.append(LimitedEndpoint(subject, uid_or(tenant_name, tenant_uid), text, backlog.command))
     return limit_findings(selected)
 
@@ -46,5 +47,5 @@ def limit_findings(backlogs: Sequence[LimitedEndpoint]) -> Findings:
         for endpoint, tenant, text, command in backlogs
     ]
     if len(findings) > MAX_LISTED:
-        findings[MAX_LISTED:] = [warning(CHECK, "Limits delay more endpoints. Check one with `--endpoint`.")]
+        return (*findings[:MAX_LISTED], warning(CHECK, "Limits delay more endpoints. Check one with `--endpoint`."))
     return tuple(findings)

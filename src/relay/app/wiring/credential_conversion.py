@@ -31,6 +31,7 @@ async def convert_credentials(database: Database, vault: Vault, runtime: Runtime
 async def _convert_rest(database: Database, vault: Vault, runtime: Runtime) -> None:
     previous = None
     while (step := await _step(database, vault)) is not ConversionStep.FINISHED:
+        # A step is postponed if other transactions have locked all remaining endpoints.
         if step is ConversionStep.POSTPONED and step is not previous:
             logger.warning("credential_encryption_postponed")
         if step is not ConversionStep.CONVERTED:

@@ -32,7 +32,10 @@ _MAX_LISTED = 10
 
 
 def endpoint_path(relay: ApiClient, endpoint: str) -> str:
-    """Return the API path for an endpoint ID or name. Raise `CommandFailed` if the name is unknown."""
+    """Return the API path for an endpoint ID or name. Raise `CommandFailed` if the name is unknown.
+
+    Unlike `locate_endpoint`, this never changes the command's tenant.
+    """
     endpoint_id = endpoint if _ENDPOINT_ID.fullmatch(endpoint) else find_id(relay, "endpoint", endpoint)
     return f"{ENDPOINTS}/{endpoint_id}"
 
@@ -48,13 +51,17 @@ def only_endpoint(relay: ApiClient, id_or_name: str) -> EndpointShown:
     """Return the one endpoint with this ID or name, and continue in its tenant."""
     endpoint = _endpoint_with_id(relay, id_or_name) or find_resource(relay, "endpoint", id_or_name)
     narrow_to(relay, endpoint)
-    if endpoint["id"] == id_or_name:  # The API finds a customer's endpoint by ID even if the command spans no tenants.
+    # An ID can identify a customer's endpoint even if the command does not span tenants.
+    if endpoint["id"] == id_or_name:
         relay.act_in(endpoint["tenant"])
     return endpoint
 
 
 def endpoint_name(relay: ApiClient, id_or_name: str | None) -> str | None:
-    """Return the name by which the API filters. For an ID, the command continues in the endpoint's tenant."""
+    """Convert an endpoint's ID to its name, which the API's filters need, and continue in the endpoint's tenant.
+
+    Any other value is returned unchanged.
+    """
     endpoint = None if id_or_name is None else _endpoint_with_id(relay, id_or_name)
     if endpoint is None:
         return id_or_name
@@ -68,7 +75,7 @@ def _endpoint_with_id(relay: ApiClient, text: str) -> EndpointShown | None:
     endpoint: EndpointShown | None = relay.find(f"{ENDPOINTS}/{text}")
     if endpoint or not relay.spans_tenants:
         return endpoint
-    # The API does not look in the customers if the request names their organization.
+    # A request that names an organization does not find its customers' endpoints by ID, so search the list.
     candidates: Iterator[EndpointShown] = relay.pages(ENDPOINTS, relay.scope)
     return next((candidate for candidate in candidates if candidate["id"] == text), None)
 

@@ -128,7 +128,9 @@ class GitHub:
     def original_url(self, event: MissedEvent) -> str:
         """Return the URL of an event's first attempt. It is empty if GitHub does not provide it."""
         response = self._request("GET", f"{event.hook}/deliveries/{event.original.id}")
-        return "" if response.status_code in _SINGLE_EVENT_STATUSES else _decode(response, _Delivery).url or ""
+        if response.status_code in _SINGLE_EVENT_STATUSES:
+            return ""
+        return _decode(response, _Delivery).url or ""
 
     def redeliver(self, event: MissedEvent) -> str | None:
         """Request a redelivery. Return GitHub's reason if it rejects this one, as it does an expired event."""
@@ -147,14 +149,18 @@ class GitHub:
         url, seen = f"{path}?per_page=100", set[str]()
         while url not in seen and len(seen) < _MAX_PAGES:
             seen.add(url)
-            yield (response := self._request("GET", url))
+            response = self._request("GET", url)
+            yield response
             if "next" not in response.links:
                 return
             url = _next_page(response)
         raise CommandFailed(f"GitHub's list did not end after {len(seen):,} pages. Use a shorter --since.")
 
     def _request(self, method: str, url: str) -> httpx.Response:
-        """Send a request, and repeat it after a transient error. Relay drops an event that is redelivered twice."""
+        """Send a request, and repeat it after a transient error.
+
+        Repeating a redelivery is safe, because Relay drops the duplicate event.
+        """
         failures = 0
         while True:
             failures += 1

@@ -14,7 +14,8 @@ from relay.extras.forwarder.forwarder import WRONG_SETTING_STATUSES
 from relay.extras.forwarder.progress import Output, Progress
 from relay.extras.forwarder.publishing import check_relay
 
-# libpq gives a failed connection no SQLSTATE. If the server's messages are not in English, the forwarder keeps trying.
+# The errors that stop the forwarder at startup. They are matched by text, because libpq gives a failed connection no
+# SQLSTATE. If the server's messages are not in English, the forwarder keeps trying.
 _WRONG_LOGIN = re.compile(
     r"authentication failed|no password supplied|does not exist|pg_hba\.conf|permission denied for|certificate"
 )

@@ -34,7 +34,10 @@ _LOGIN_VARIABLES = {
 
 
 def find_queue(url: str, environ: Mapping[str, str], *, is_source: bool, group: str | None = None) -> Queue:
-    """Raise `ValueError` if the URL or the credentials are invalid, or a library is missing."""
+    """Return the queue at a URL. Raise `ValueError` if the URL or a credential is invalid, or a library is missing.
+
+    `is_source` means that the forwarder reads from the queue. `group` is a Kafka consumer group.
+    """
     scheme = normalize(url).partition("://")[0].lower()
     if scheme not in _LOGIN_VARIABLES:
         outbox = "postgresql://HOST/DATABASE, " if is_source else ""
@@ -51,11 +54,10 @@ def find_queue(url: str, environ: Mapping[str, str], *, is_source: bool, group: 
 
 
 def _kafka(url: str, environ: Mapping[str, str], group: str | None) -> Queue:
-    match parse_kafka_url(url):
-        case EgressRejection(detail=detail):
-            raise ValueError(detail)
-        case topic:
-            _require_extra("Kafka", "kafka", "aiokafka", "cramjam")
+    topic = parse_kafka_url(url)
+    if isinstance(topic, EgressRejection):
+        raise ValueError(topic.detail)  # noqa: TRY004 - the value is wrong, not its type
+    _require_extra("Kafka", "kafka", "aiokafka", "cramjam")
     from relay.extras.forwarder.kafka import KafkaTopic, MskTokens
 
     mechanism = (environ.get("KAFKA_SASL_MECHANISM") or LoginMechanism.PLAIN).upper()
@@ -86,12 +88,13 @@ def _rabbitmq(url: str, environ: Mapping[str, str], *, is_source: bool) -> Queue
     from relay.extras.forwarder.rabbitmq import RabbitMqQueue
 
     pair = _read_pair(environ, "RABBITMQ_USERNAME", "RABBITMQ_PASSWORD")
-    return RabbitMqQueue(exchange, Login(*pair or ("guest", Secret("guest"))))
+    username, password = pair or ("guest", Secret("guest"))
+    return RabbitMqQueue(exchange, Login(username, password))
 
 
 def _sqs(url: str, environ: Mapping[str, str]) -> Queue:
     variable = "AWS_ENDPOINT_URL_SQS" if environ.get("AWS_ENDPOINT_URL_SQS") else "AWS_ENDPOINT_URL"
-    if url.lower().startswith("http"):
+    if url.lower().startswith("http"):  # Convert https://SERVER/ACCOUNT/QUEUE to the sqs:// form.
         server, *path = url.rsplit("/", 2)
         if server != environ.get(variable, "").rstrip("/"):
             raise ValueError(f"set {variable} to the queue URL's server, or use sqs://REGION/ACCOUNT/QUEUE")
@@ -114,16 +117,15 @@ def _aws_keys(environ: Mapping[str, str]) -> KeySource:
 
 def _aws_key(environ: Mapping[str, str], feature: str) -> AccessKey | None:
     """Return the key in the environment, or None if botocore must find one."""
-    pair, token = (
-        _read_pair(environ, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
-        environ.get("AWS_SESSION_TOKEN", ""),
-    )
+    pair = _read_pair(environ, "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+    token = environ.get("AWS_SESSION_TOKEN", "")
     if pair is None:
         _require_extra(f"{feature} without AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", "aws", "botocore")
         return None
-    if not re.fullmatch(r"[!-~]+", pair[0] + token):
+    key_id, secret = pair
+    if not re.fullmatch(r"[!-~]+", key_id + token):  # Printable ASCII without spaces.
         raise ValueError("AWS_ACCESS_KEY_ID or AWS_SESSION_TOKEN contains invalid characters; copy it again")
-    return AccessKey(*pair, Secret(token) if token else None)
+    return AccessKey(key_id, secret, Secret(token) if token else None)
 
 
 def _read_pair(environ: Mapping[str, str], user: str, password: str) -> tuple[str, Secret] | None:

@@ -63,7 +63,8 @@ class Sink(ChildProcess):
 
     def url(self, behavior: Behavior, index: int = 0) -> str:
         query = urlencode(msgspec.to_builtins(behavior))
-        return f"{self.origins[index]}/hooks{query and '?'}{query}"
+        url = f"{self.origins[index]}/hooks"
+        return f"{url}?{query}" if query else url
 
     def counts(self) -> SinkCounts:
         self.process.send_signal(signal.SIGUSR1)

@@ -33,7 +33,10 @@ def command(payloads: bool) -> None:
 
 
 def _install_command() -> str:
-    """Name the SDK itself, because Relay is not on PyPI and its source directory may be gone."""
+    """Return a command that installs the SDK.
+
+    It does not use Relay's extra, because Relay is not on PyPI and its source directory may be gone.
+    """
     python, sdk = shlex.quote(sys.executable), shlex.quote(_SDK)
     if find_spec("pip"):
         return f"{python} -m pip install {sdk}"

@@ -27,6 +27,7 @@ def command(relay: ApiClient, streams: Streams, brief: bool) -> None:
     JSON.
     """
     exported: Config = relay.call("GET", "/v1/config?brief=true" if brief else "/v1/config")
+    # `relay apply` expands `${NAME}`. Escape literal ones, then replace each masked credential with a variable.
     config = variables.name_credentials(variables.escape(exported))
     if streams.json_requested:
         streams.line(exact_json.dumps(exact_json.loads(msgspec.json.encode(config)), indent=2))

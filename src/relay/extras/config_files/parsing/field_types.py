@@ -26,13 +26,18 @@ def accepted_types(path: Path) -> set[str]:
         case (_,) | ("schemas", _):
             return {"object"}
         case ("settings", "endpoint_defaults", *fields):
-            return set(_types(_schema(EndpointNew), _schema(EndpointNew), fields))
+            return _types_in_model(EndpointNew, fields)
         case ("settings", *fields):
-            return set(_types(_schema(TenantChange), _schema(TenantChange), fields))
+            return _types_in_model(TenantChange, fields)
         case (section, _, *fields) if section in _ENTRIES:
-            return set(_types(_schema(_ENTRIES[section]), _schema(_ENTRIES[section]), fields))
+            return _types_in_model(_ENTRIES[section], fields)
         case _:
             return set()
+
+
+def _types_in_model(model: type[BaseModel], fields: list[str]) -> set[str]:
+    root = _schema(model)
+    return set(_types(root, root, fields))
 
 
 @cache

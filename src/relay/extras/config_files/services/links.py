@@ -1,11 +1,14 @@
 """Connect a file's endpoints to its sources, which are planned first.
 
-A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that omits `source` keeps it, even with
-`reset_omitted`, because the endpoint would otherwise get every source's events.
-
 An entry is an endpoint's fields in the file. Its link consists of `source`, which limits it to one source's events, and
 `sign_as_vendor`, which makes Relay send those with the vendor's signature. The endpoint follows the source's secret if
 it signs as the vendor and its `signature` profile has the vendor's format. It then holds a copy of that secret.
+
+A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that omits `source` keeps it, even with
+`reset_omitted`, because the endpoint would otherwise get every source's events.
+
+The `Plan` collects an apply's steps, warnings and errors. Its `sources` and `vendors` (the vendor sources) describe the
+tenant after the apply.
 """
 
 from __future__ import annotations
@@ -53,13 +56,14 @@ async def expand_forwarding(
             name = source if source in given else _handler_name(source, url, existing)
             implied = forwarding_fields(source, plan.vendors[source].provider, url) | {"name": name}
             entries[name] = _merged(implied, entries.get(name, {}), existing.get(name))
-            generated = ("endpoints", name, "url") if name in given else ("endpoints", name)
-            plan.origins[generated] = ("sources", source, "forward_to")
+            # An error in the generated part is reported at the `forward_to`.
+            generated_path = ("endpoints", name, "url") if name in given else ("endpoints", name)
+            plan.origins[generated_path] = ("sources", source, "forward_to")
     return entries
 
 
 def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> str:
-    """Return the name for a `forward_to` endpoint: that of the source's handler at this URL, or else the source's."""
+    """Name the endpoint of a `forward_to`. Reuse the name of a handler at this URL, or else use the source's name."""
     names = []
     for name, endpoint in existing.items():
         if endpoint.config.source == source and endpoint.config.url == url:
@@ -87,15 +91,17 @@ def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
 def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> Fields:
     """Infer the link of a new entry that is written as in 0.4.0, which had neither of the `LINK_FIELDS`.
 
-    Such an entry can ask for a source's secret in its metadata, under `SECRET_SOURCE`. That request is enough to link
-    it only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
+    Such an entry can ask for a source's secret by naming the source in its metadata, under `SECRET_SOURCE`. The name
+    alone links the entry only if this file also decides that source's secret, because 0.4.0 then gave the secret to the
+    endpoint.
     """
     linked = with_requested_link(config, secret, plan.vendors, WEBHOOKS)
-    asked = config.metadata.get(SECRET_SOURCE)
-    if linked.source is None and asked in plan.supplied_secrets:
-        trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors, WEBHOOKS)
-        linked = trusted if trusted.sign_as_vendor else linked
-    if asked is not None and not linked.sign_as_vendor:
+    named_source = config.metadata.get(SECRET_SOURCE)
+    if linked.source is None and named_source in plan.supplied_secrets:
+        linked_by_name = with_requested_link(replace(config, source=named_source), secret, plan.vendors, WEBHOOKS)
+        if linked_by_name.sign_as_vendor:
+            linked = linked_by_name
+    if named_source is not None and not linked.sign_as_vendor:
         plan.warnings.append(f"{config.name}: {IGNORED_METADATA}")
     if linked.source not in plan.sources:
         return {}
@@ -144,7 +150,8 @@ def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new:
     if vendor is None or not new.sign_as_vendor:
         return {}
     options = plan.vendor_options.get(vendor.name)
-    added = added_conflicts(old, new, options, vendor.secret) if old and LINK_FIELDS.isdisjoint(fields) else []
+    omits_link = LINK_FIELDS.isdisjoint(fields)
+    added = added_conflicts(old, new, options, vendor.secret) if old and omits_link else []
     for conflict in added or find_conflicts(new, options, vendor.secret):
         plan.warnings.append(f"{new.name}: {describe_conflict(conflict, is_signing=not added)}")
     return {"sign_as_vendor": False} if added else {}
@@ -154,7 +161,9 @@ def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied
     """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that the user has not seen."""
     followed = follows_secret(old, plan.vendors.get(old.source or ""))
     follows = follows_secret(new, plan.vendors.get(new.source or ""))
-    if followed and not follows and supplied is None and (new.source != old.source or not new.sign_as_vendor):
+    stops_following = followed and not follows
+    leaves_vendor = new.source != old.source or not new.sign_as_vendor
+    if stops_following and leaves_vendor and supplied is None:
         plan.warnings.append(f"{new.name}: {NEEDS_NEW_SECRET}")
 
 
@@ -164,9 +173,13 @@ def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Sec
     An entry without `LINK_FIELDS`, as in 0.4.0, only gets a warning.
     """
     vendor = plan.vendors.get(config.source or "")
-    if vendor is None or vendor.secret is None or secret in (None, vendor.secret) or not follows_secret(config, vendor):
+    if vendor is None or vendor.secret is None:
         return
-    if not LINK_FIELDS.isdisjoint(fields):
+    has_other_secret = secret not in (None, vendor.secret)
+    if not has_other_secret or not follows_secret(config, vendor):
+        return
+    states_link = not LINK_FIELDS.isdisjoint(fields)
+    if states_link:
         detail = f"The profile {config.signature} signs with the source's secret. Omit `secret`, or change `signature`."
         raise invalid_field("secret", detail)
     plan.warnings.append(f"{config.name} has another `secret` than {vendor.name}, so it stops signing as the vendor.")
@@ -175,7 +188,7 @@ def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Sec
 async def warn_of_adoptions(
     ctx: Context, plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]
 ) -> None:
-    """Warn about the handlers whose deleted source the file creates again.
+    """Warn if the file recreates a deleted source, which then adopts the handlers that still name it.
 
     The warning lists the possible effects, because Relay compares the old and the new source only when it writes.
     """
@@ -194,7 +207,7 @@ async def warn_of_adoptions(
 
 
 def fold_forwarding(sources: Fields, endpoints: Fields) -> None:
-    """Replace each endpoint of a brief export with its source's `forward_to`, if that says the same."""
+    """Shorten an export: replace an endpoint with its source's `forward_to` if that would generate the same entry."""
     for name, source in sources.items():
         entry = {"name": name, **endpoints.get(name, {})}
         if "provider" in source and entry == forwarding_fields(name, source["provider"], entry.get("url", "")):

@@ -55,7 +55,8 @@ class Target:
 
 def targets(report: BenchReport) -> list[Target]:
     """Evaluate the targets that this run measured."""
-    drain, cpu_us = report.drain, report.drain.dispatcher_us + report.drain.postgres_us
+    drain = report.drain
+    cpu_us = drain.dispatcher_us + drain.postgres_us
     results = [
         Target(
             "drain, deliveries/s",
@@ -103,7 +104,7 @@ def text(report: BenchReport) -> str:
         f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {count_of(shape.endpoints, 'endpoint')}"
         f" by {dispatchers}"
     )
-    busy = (
+    cpu_summary = (
         f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs of CPU time per delivery; "
         f"{drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy while draining the "
         "backlog"
@@ -112,7 +113,7 @@ def text(report: BenchReport) -> str:
         title,
         f"{'CPU time in µs per delivery':{_WIDTH}}" + "".join(f"{name:>12}" for name in _COLUMNS),
         *_table(report),
-        busy,
+        cpu_summary,
         f"drain rate relative to the slower baseline: {report.ratio:.2f}",
         f"backlog drain: {drain.lost} deliveries lost, {drain.duplicates} duplicates",
         *(_load_lines(report.sustained) if report.sustained else ()),
@@ -124,13 +125,15 @@ def text(report: BenchReport) -> str:
 def _table(report: BenchReport) -> Iterator[str]:
     client, queue, drain = report.client_floor, report.queue_floor, report.drain
     yield _row("baseline: HTTP client only", client.rate, _baseline_components(client) | {"sink": client.sink_us})
-    yield _row("baseline: queue only", queue.rate, _baseline_components(queue) | {"postgres": queue.postgres_us}, queue)
+    queue_components = _baseline_components(queue) | {"postgres": queue.postgres_us}
+    yield _row("baseline: queue only", queue.rate, queue_components, wal_usage=queue)
     components = {"dispatcher": drain.dispatcher_us, "postgres": drain.postgres_us, "sink": drain.sink_us}
-    yield _row("drain: claim, sign, send, record", drain.rate, components | {"machine": drain.machine_us}, drain)
+    components["machine"] = drain.machine_us
+    yield _row("drain: claim, sign, send, record", drain.rate, components, wal_usage=drain)
     if report.sustained:
         steady, cost = report.sustained.steady, report.sustained.cost
         name = f"steady load for {steady.load.seconds:.0f} s"
-        yield _row(name, steady.load.rate, dict(cost.us), report.sustained.cost)
+        yield _row(name, steady.load.rate, dict(cost.us), wal_usage=cost)
 
 
 def _baseline_components(floor: Baseline) -> dict[str, float]:
@@ -139,8 +142,12 @@ def _baseline_components(floor: Baseline) -> dict[str, float]:
 
 
 def _row(name: str, rate: float, components: dict[str, float], wal_usage: object = None) -> str:
-    """Format a table row. `wal_usage` provides the WAL bytes and commits, if they were measured."""
-    other = components.pop("machine") - sum(components.values())
+    """Format a table row. `wal_usage` provides the WAL bytes and commits, if they were measured.
+
+    `components` has the CPU time of each column, and the whole machine's under "machine". The remainder is "other".
+    """
+    total = components.pop("machine")
+    other = total - sum(components.values())
     values = [components.get(component) for component in ("gateway", "dispatcher", "postgres", "sink", "load")]
     cells = [f"{rate:12,.0f}", *(_cell(value, ".1f") for value in (*values, max(other, 0.0)))]
     cells += [_cell(getattr(wal_usage, "wal_bytes", None), ",.0f"), _cell(getattr(wal_usage, "commits", None), ".4f")]

@@ -73,19 +73,21 @@ class Reader:
         """Return the uid if chats and mail programs show it unchanged. An escaped one would select no customer."""
         if uid is None or self.is_customer or _MARKUP.search(uid) or len(shlex.quote(uid)) > _MAX_NAME_LENGTH:
             return None
+        # `name` always quotes a customer's text. Any other difference is an escape.
         needs_no_escapes = self.name(uid, by_customer=True) == f'"{uid}"'
         return uid if needs_no_escapes else None
 
     def notice(self, kind: Kind, headline: str, *paragraphs: str, url: str | None) -> Notice:
         if self.is_customer:
             headline += f" for {self.name(self.tenant_name, by_customer=True)}"
-        return Notice(kind, "\n\n".join((f"[{self.sender}] {headline}", *filter(None, paragraphs))), url)
+        first_line = f"[{self.sender}] {headline}"
+        return Notice(kind, "\n\n".join((first_line, *filter(None, paragraphs))), url)
 
     def email(self, notice: Notice) -> Email:
-        reason = f"{self.sender} sent you this email about the webhooks of {one_line(self.tenant_name)}."
-        ending = reason if self.is_customer else notice.url
+        customer_footer = f"{self.sender} sent you this email about the webhooks of {one_line(self.tenant_name)}."
+        footer = customer_footer if self.is_customer else notice.url
         subject = notice.text.partition("\n")[0]
-        body = "\n\n".join(filter(None, (notice.text, ending)))
+        body = "\n\n".join(filter(None, (notice.text, footer)))
         return Email(self.sender, subject, f"{body}\n")
 
 

@@ -1,13 +1,14 @@
 """Copy event types, applications and endpoints from Svix to Relay's Svix-compatible API.
 
-An import compares each item with Relay's copy, which has the same id or name, and writes only what differs.
+Here, `source` is the Svix organization, and `target` is Relay. An original is an item in Svix, and its copy is the item
+in Relay with the same key (id or name). An import compares the two, and writes only the differences.
+
+Relay keeps a record for each imported copy. An application's record has a label that identifies its source. One source
+can have several labels over time, as the `sources` module explains.
 
 A leftover is a copy whose original was deleted. It must come from this source, be missing from a complete list, and not
-be found by its id. Leftover endpoints are disabled first, to make room for their replacements. Leftover applications
-are disabled last, once the whole source has been read.
-
-Here, `source` is the Svix organization, and `target` is Relay. An original is an item in Svix. Relay keeps a record for
-each imported copy. An application's record has a label that identifies its source, as `sources` explains.
+be found by its id. Leftover endpoints are disabled first, to make room for their replacements. The endpoints of
+leftover applications are disabled last, once the whole source has been read.
 """
 
 from __future__ import annotations
@@ -68,7 +69,7 @@ class Importer:
             try:
                 self._copy_applications(pool)
                 for application, endpoints, keys in self._leftovers:
-                    self._disable(application, endpoints, keys)
+                    self._disable_leftovers(application, endpoints, keys)
             finally:
                 self._stop()
 
@@ -82,7 +83,8 @@ class Importer:
 
     def _copy_applications(self, pool: ThreadPoolExecutor) -> None:
         applications = Copies(self.target, self.options, "applications", "/app", self.source.by_key("id", "/app"))
-        keys, label = list(applications.originals), source_label(self.source.server)
+        keys = list(applications.originals)
+        label = source_label(self.source.server)
         self.report.total_applications = len(keys)
         applications.load()
         self._find_leftover_applications(applications, label)
@@ -96,6 +98,10 @@ class Importer:
                 job.result()
 
     def _find_leftover_applications(self, applications: Copies, label: str) -> None:
+        """Report the applications that Svix no longer has, and queue their endpoints in `_leftovers`.
+
+        `label` is this source's current label.
+        """
         labels = {key: record.get("source") for key, record in applications.records.items()}
         if self.options.only_source:
             from_source = set(labels)
@@ -105,16 +111,16 @@ class Importer:
         self.report.warnings += (Item("applications", key, reasons=[_UNKNOWN_SOURCE]) for key in unknown)
         if not from_source:
             self._pause_similar(applications, similar_applications(label, labels))
-        deleted = self._deleted(applications, from_source)
+        deleted = self._deleted_in_svix(applications, from_source)
         applications.release_uids(from_source)
         for key in deleted:
-            # These get the new label first, while the other applications still connect the old one to this source.
+            # Relabel a leftover now. Its old label is recognized only while other applications still have it.
             applications.finish(key, source=label)
-            endpoints = self._endpoints(applications, key, {})
+            endpoints = self._load_endpoints(applications, key, originals={})
             self._leftovers.append((key, endpoints, endpoints.records))
             reasons = ["It was deleted in Svix, so its imported endpoints are disabled."]
-            if others := sorted(endpoints.items.keys() - endpoints.records.keys()):
-                reasons.append(f"These were created in Relay, and were left alone: {', '.join(others)}.")
+            if not_imported := sorted(endpoints.items.keys() - endpoints.records.keys()):
+                reasons.append(f"These were created in Relay, and were left alone: {', '.join(not_imported)}.")
             self.report.leftovers.append(Item("applications", key, reasons=reasons))
 
     def _pause_similar(self, applications: Copies, similar: Collection[str]) -> None:
@@ -123,8 +129,8 @@ class Importer:
         They were imported with the same URL and JWT subject, but another token. They may be leftovers, or come from
         another server. The import cannot tell which, so it does not disable them.
         """
-        for application in self._deleted(applications, similar):
-            endpoints = self._endpoints(applications, application, {})
+        for application in self._deleted_in_svix(applications, similar):
+            endpoints = self._load_endpoints(applications, application, originals={})
             for key, record in endpoints.records.items():
                 if record["state"] != "disabled":
                     endpoints.stop(key, disable=False)
@@ -134,7 +140,8 @@ class Importer:
 
     def _copy(self, copies: Copies, key: str, read: Callable[[Json], Json], **facts: object) -> None:
         """Create or update an event type or an application. `read` selects its fields, and `facts` go in its record."""
-        item, wanted = Item(copies.kind, key), read(copies.originals[key])
+        item = Item(copies.kind, key)
+        wanted = read(copies.originals[key])
         try:
             if key not in copies.items:
                 copies.create(key, wanted)
@@ -154,12 +161,12 @@ class Importer:
     def _copy_endpoints(self, applications: Copies, application: str) -> None:
         try:
             originals = self.source.by_key("id", f"{applications.path_of(application)}/endpoint")
-            endpoints = self._endpoints(applications, application, originals)
+            endpoints = self._load_endpoints(applications, application, originals)
         except Rejected as rejection:
             reasons = [f"Its endpoints could not be listed. {rejection}"]
             self.report.problems.append(Item("applications", application, outcome="skipped", reasons=reasons))
             return
-        self._disable(application, endpoints, self._deleted(endpoints, endpoints.records))
+        self._disable_leftovers(application, endpoints, self._deleted_in_svix(endpoints, endpoints.records))
         endpoints.release_uids(endpoints.records)
         for key, original in originals.items():
             item = Item("endpoints", key, application, original["url"])
@@ -172,22 +179,22 @@ class Importer:
                 item.skip("Its application was not imported.")
             self.report.count(item)
 
-    def _endpoints(self, applications: Copies, key: str, originals: dict[str, Json]) -> Copies:
+    def _load_endpoints(self, applications: Copies, key: str, originals: dict[str, Json]) -> Copies:
         endpoints = Copies(self.target, self.options, "endpoints", f"{applications.path_of(key)}/endpoint", originals)
         if key in applications.items:
             endpoints.load()
             endpoints.limit = applications.records.get(key, {}).get("maxEndpoints")
         return endpoints
 
-    def _deleted(self, copies: Copies, keys: Collection[str]) -> list[str]:
-        """Return those of the `keys` whose originals were deleted."""
+    def _deleted_in_svix(self, copies: Copies, keys: Collection[str]) -> list[str]:
+        """Return the `keys` that Svix's list lacks. Raise `CommandFailed` if Svix still finds one by its id."""
         missing = [key for key in keys if key not in copies.originals]
         for key in missing:
             if self.source.find(copies.path_of(key)).get("id") == key:
                 raise CommandFailed(f"Svix's list at {copies.path} is incomplete: it lacks {key}.")
         return missing
 
-    def _disable(self, application: str, endpoints: Copies, keys: Collection[str]) -> None:
+    def _disable_leftovers(self, application: str, endpoints: Copies, keys: Collection[str]) -> None:
         endpoints.mark_leftovers(keys)
         for key in keys:
             item = Item("endpoints", key, application, endpoints.items[key]["url"])

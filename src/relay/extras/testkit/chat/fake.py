@@ -143,7 +143,10 @@ class FakeChatService:
             if not _CHAT.fullmatch(migrate_to):
                 raise InvalidOption("`migrate_to` must be a numeric chat id.")
             chat.script = ScriptedError(
-                error, _number(options, "retry_after", 1.0), options.get("header", "1") != "0", int(migrate_to)
+                error,
+                retry_after=_number(options, "retry_after", 1.0),
+                header=options.get("header", "1") != "0",
+                migrate_to=int(migrate_to),
             )
             chat.remaining = int(_number(options, "times", 1, MAX_TIMES)) if "times" in options else None
 

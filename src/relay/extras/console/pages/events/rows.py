@@ -104,15 +104,15 @@ def delivery_badge(delivery: DeliveryShown) -> Status:
 
 
 def _row_status(receipt: ReceiptShown, status: EventStatus, limits: Collection[str], endpoint: str) -> Status:
-    overall = _status(status, limits, is_erased=receipt.erased_at is not None)
+    overall = _overall_status(status, limits, is_erased=receipt.erased_at is not None)
     if not endpoint or status.expected == 1:
         return overall
-    # A list has only the first deliveries of a large fan-out.
+    # A listed receipt has only the first deliveries of a large fan-out, so this endpoint's may be missing.
     to_endpoint = [delivery for delivery in receipt.deliveries if delivery.consumer == endpoint]
     return delivery_badge(to_endpoint[-1]) if to_endpoint else overall._replace(explanation="Across all endpoints")
 
 
-def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
+def _overall_status(status: EventStatus, limits: Collection[str], *, is_erased: bool) -> Status:
     """Choose an event's badge from the counts of its deliveries and the limits that block them.
 
     `status.expected` counts all deliveries, and `status.acked` includes the canceled ones. `had_cancellation` is false
@@ -127,18 +127,22 @@ def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) ->
     if status.outcome is not None:
         is_partial = status.outcome == "closed_incomplete" and is_fully_acked
         finished = wording.PARTLY_CANCELED if is_partial else _OUTCOMES[status.outcome]
-        note = f"{status.canceled} of {status.expected} canceled or replaced"
-        return Status(finished.label, finished.tone, note) if status.canceled and status.had_cancellation else finished
+        if status.canceled and status.had_cancellation:
+            return Status(finished.label, finished.tone, f"{status.canceled} of {status.expected} canceled or replaced")
+        return finished
     cause = wording.stored_error_label(status.last_error)
     if status.dead or status.reason is not None:
         return _badge(DeliveryState.DEAD, cause if status.reason is None else "No matching endpoint")
     limit = _limit_label(limits)
     if status.retrying:
-        is_stopped = DISABLED in limits or PAUSED in limits
-        return _badge(DeliveryState.RETRYING, limit if is_stopped else cause or limit)
+        if DISABLED in limits or PAUSED in limits:
+            return _badge(DeliveryState.RETRYING, limit)
+        return _badge(DeliveryState.RETRYING, cause or limit)
     if WAITS_FOR_SCHEDULE in limits and not limit:
         return _badge(DeliveryState.SCHEDULED, "")
-    return _badge(DeliveryState.PENDING, limit or ("Waiting for ack" if status.received else ""))
+    if status.received and not limit:  # An endpoint returned 2xx, but must still send an explicit ack.
+        return _badge(DeliveryState.PENDING, "Waiting for ack")
+    return _badge(DeliveryState.PENDING, limit)
 
 
 def _limit_label(limits: Collection[str]) -> str:
