@@ -131,18 +131,18 @@ class Verifier:
                 partial(self._store.positions, partition, start, below, self._window_size.positions)
             )
             self._builder.add(result.faults)
-            missing = [
+            gap_sizes = [
                 violation.count for violation in result.faults if violation.kind is ViolationKind.MISSING_POSITION
             ]
             summary = replace(
                 summary,
                 first=result.first if summary.first is None else summary.first,
                 last=summary.last if result.last is None else result.last,
-                gaps=summary.gaps + len(missing),
-                missing=summary.missing + sum(missing),
+                gaps=summary.gaps + len(gap_sizes),
+                missing=summary.missing + sum(gap_sizes),
                 pruned=summary.pruned + result.pruned,
             )
-            start = result.below
+            start = result.below  # The query covered the positions below this one.
             progress.advance(result.events)
         return summary
 

@@ -58,6 +58,7 @@ def renew_claim(series: Series, found: Claim | None, mine: Claim) -> Claim | Non
     """
     latest = series.claimed_at
     if found is not None and (latest is None or found.at > latest):
+        # Another copy wrote this claim. The copy that started first keeps the series.
         if found.started < mine.started:
             return None
         latest = found.at
@@ -90,7 +91,7 @@ def expired_files(files: Iterable[BackupFile]) -> list[BackupFile]:
 
 @dataclass(frozen=True, slots=True)
 class Inventory:
-    """The backups that Relay last saw in a directory. While they are missing, it still describes them."""
+    """The backups that Relay last saw in a directory. If they go missing, `files` still lists them."""
 
     directory: str | None
     files: list[str]
@@ -180,7 +181,7 @@ class BackupStatus:
 
     @property
     def monitored_age(self) -> float:
-        """The seconds that an alert compares with `OVERDUE`. They are 0 if Relay is not expected to have a backup."""
+        """The age in seconds that an alert compares with `OVERDUE`, or 0 if Relay is not expected to have a backup."""
         if self.age is None:
             return 0.0 if self.directory is None else math.inf
         return 0.0 if self.state is BackupState.EXTERNAL else self.age.total_seconds()

@@ -42,8 +42,9 @@ _FIRST_OBJECT = "\n-- Name: "
 _NEEDS_OTHER_PROGRAM = re.compile(
     "unsupported version|does not support compression|compression not supported|not built with"
 )
-_END_OF_COPY, _END_OF_ROWS = b" FROM stdin;", b"\n\\.\n"
-_NULL = "\\N"
+_END_OF_COPY = b" FROM stdin;"  # The end of a COPY command. Its rows follow.
+_END_OF_ROWS = b"\n\\.\n"  # The line that follows the last row.
+_NULL = "\\N"  # A null field in a row.
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +71,11 @@ class Archive:
         self.bytes_read = 0
 
     async def select(self, *, has_rows: bool = True) -> Selection:
-        """Read the table of contents. Raise `CannotRun` if the file is not a backup of one Relay database."""
+        """Read the table of contents, and separate Relay's objects from any others.
+
+        Pass `has_rows=False` for a dump without table data. Raise `CannotRun` if the file is not a backup of one Relay
+        database.
+        """
         self._check_format()
         async with self._read("--list", "--verbose") as output:
             listing = await output.read()
@@ -98,16 +103,16 @@ class Archive:
 
         The objects move from the schema `source` to the schema `target`.
         """
-        rest = ""
-        with tempfile.NamedTemporaryFile("w") as numbers:
-            numbers.writelines(f"{entry.number};\n" for entry in entries)
-            numbers.flush()
-            async with self._read(*_OPTIONS, f"--use-list={numbers.name}") as output:
-                while True:
+        final_script = ""  # The SQL after the last table's rows.
+        with tempfile.NamedTemporaryFile("w") as list_file:
+            list_file.writelines(f"{entry.number};\n" for entry in entries)
+            list_file.flush()
+            async with self._read(*_OPTIONS, f"--use-list={list_file.name}") as output:
+                while True:  # Each pass yields the SQL before the next COPY command, and then that command's rows.
                     try:
                         text = await output.readuntil(_END_OF_COPY)
                     except asyncio.IncompleteReadError as end:
-                        rest = end.partial.decode()
+                        final_script = end.partial.decode()
                         break
                     script, _, last_line = text.decode().rpartition("\n")
                     copy = _COPY.fullmatch(last_line)
@@ -121,7 +126,7 @@ class Archive:
                         yield marker + objects
                     columns = tuple(map(unquote, re.findall(_NAME, copy["columns"])))
                     yield TableData(target, unquote(copy["table"]), columns, self._rows(output))
-        yield make_portable(move_to_schema(rest, source, target))
+        yield make_portable(move_to_schema(final_script, source, target))
 
     @asynccontextmanager
     async def _read(self, *options: str) -> AsyncIterator[asyncio.StreamReader]:
@@ -149,8 +154,8 @@ class Archive:
                 chunk = await output.readuntil(_END_OF_ROWS)
                 chunk = chunk.removesuffix(_END_OF_ROWS[1:])  # The last row keeps its line break.
                 is_last = True
-            except asyncio.LimitOverrunError as full:
-                chunk = await output.readexactly(full.consumed)
+            except asyncio.LimitOverrunError as overrun:  # The rows exceed the buffer, so take those that it holds.
+                chunk = await output.readexactly(overrun.consumed)
             except asyncio.IncompleteReadError:
                 return  # pg_restore failed. The next step reports its error.
             self.bytes_read += len(chunk)
@@ -191,7 +196,7 @@ async def _read_metadata(data: TableData) -> list[dict[str, str]]:
 
 
 def _bytea(field: str) -> bytes:
-    """Decode a COPY field in either format of `bytea_output`."""
+    """Decode a `bytea` field of COPY, in PostgreSQL's hex format or its escape format."""
     text = field.replace("\\\\", "\\")
     if text.startswith("\\x"):
         return bytes.fromhex(text[2:])

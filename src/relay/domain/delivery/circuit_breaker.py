@@ -23,7 +23,7 @@ from relay.domain.delivery.request import ErrorClass, SendResult
 MAX_REDUCED_CONCURRENCY = 32
 
 FIRST_ATTEMPTS_PER_SECOND = 10
-"""The rate of first attempts to sustain while a receiver fails slowly, until its breaker opens.
+"""How many first attempts per second a receiver should still get while it is slow to fail, until its breaker opens.
 
 It equals the default rate limit.
 """
@@ -57,19 +57,24 @@ class BreakerState(StrEnum):
 
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
-    """Return the retry policy for a probe that a user asked for. Its limits are raised, so a failure is not final."""
+    """Return the retry policy for a probe that a user asked for. Its limits are raised, so a failure is not final.
+
+    A delivery can be up to `MAX_LOST_RESULTS` attempts over its limit, because Relay repeats a last attempt whose
+    result was lost.
+    """
     return replace(retry, max_attempts=retry.max_attempts + MAX_LOST_RESULTS, window_seconds=math.inf)
 
 
 def reduced_concurrency(max_in_flight: int) -> int:
-    """Return the most concurrent requests to a failing receiver, with which new events still get a first attempt."""
+    """Return the concurrency limit for a failing receiver. It lets new events still get a first attempt."""
     return max(1, min(max_in_flight * 3 // 4, MAX_REDUCED_CONCURRENCY))
 
 
 def slots_after_failure(result: SendResult, limit: int, per_second: float) -> int:
     """Return the concurrency slots, up to `limit`, to keep for an endpoint after a failed request.
 
-    They sustain `per_second` first attempts that fail as slowly as this one did. A failure to connect keeps only one.
+    The slots are enough for `per_second` first attempts each second, if each takes as long as this request did. After a
+    failure to connect, the endpoint keeps only one slot.
     """
     if result.status_code is None and result.error_class in NOT_CONNECTED:
         return 1

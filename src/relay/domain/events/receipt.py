@@ -71,6 +71,7 @@ STAGE_BY_STEP: dict[TimelineWhat, Boundary] = {
     TimelineWhat.REPLACED: Boundary.B3,
 }
 
+# The steps from `checked` up to and including `routed`.
 _INGEST_STEPS = tuple(TimelineWhat)[: tuple(TimelineWhat).index(TimelineWhat.ROUTED) + 1]
 _RANK = {what: rank for rank, what in enumerate(_INGEST_STEPS)}
 

@@ -114,13 +114,16 @@ class CredentialStore:
         credentials_version: int | None,
         first: bool = False,
     ) -> KeyRow:
-        """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource`, `SourceNotBearer`,
-        `NoSuchPullEndpoint` or `OlderProcessRunning` on failure. With `first`, also raise `NotFirstCredential`.
+        """Create a key. With `first`, raise `NotFirstCredential` if the installation has ever had a credential.
+
+        May also raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource`, `SourceNotBearer`, `NoSuchPullEndpoint` or
+        `OlderProcessRunning`.
         """
         async with self.change_transaction(tenant, credentials_version) as connection:
             if first and await on(connection).fetch_value("has_had_credential"):
                 raise NotFirstCredential
-            if not ADMIN_SCOPES & set(scopes) and await on(connection).fetch_value("is_open"):
+            is_admin_key = bool(ADMIN_SCOPES & set(scopes))
+            if not is_admin_key and await on(connection).fetch_value("is_open"):
                 raise AdminKeyRequired
             if endpoint is not None:
                 found = await on(connection).fetch_one("get_endpoint", tenant, endpoint)
@@ -155,7 +158,7 @@ class CredentialStore:
         return await self.database.fetch_one("get_key", tenant, key_id, into=KeyRow)
 
     async def mark_keys_used(self, digests: Sequence[bytes]) -> None:
-        """Set `last_used_at` on the keys with these secrets. The credentials version stays the same."""
+        """Set `last_used_at` on the keys whose secrets have these hashes. The credentials version stays the same."""
         await self.database.execute("mark_keys_used", digests)
 
     async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, credentials_version: int) -> None:
@@ -194,12 +197,12 @@ class CredentialStore:
         return bool(await self.database.fetch_value("is_shared"))
 
     async def require_unchanged(self, credentials_version: int, tenants: Collection[str] | None) -> None:
-        """Let the shared transaction commit only if no other one changes these tenants' credentials."""
+        """Let an apply's transaction commit only if no other transaction changes these tenants' credentials."""
         async with self.database.connection() as connection:
             await require_unchanged(connection, credentials_version, tenants)
 
     async def wait_for_apply(self, tenant: str) -> None:
-        await exclude_applies(self.database, tenant, None)
+        await exclude_applies(self.database, tenant, seen_version=None)
 
     @asynccontextmanager
     async def change_transaction(
@@ -210,8 +213,8 @@ class CredentialStore:
             if tenant is not None:
                 await exclude_applies(connection, tenant, credentials_version)
             if lock_tenant:
-                # Lock the tenant before the versions row, in the same order as other writers. The next statement then
-                # sees anything they created.
+                # Lock the tenant before the `versions` row, in the same order as other writers. The next statement
+                # then sees anything they created.
                 await on(connection).execute("lock_tenant", tenant)
             await bump_credentials(connection, credentials_version)
             if tenant is not None and not await on(connection).fetch_value("has_tenant", tenant):

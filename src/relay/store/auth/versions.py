@@ -1,10 +1,11 @@
 """Order the changes to tenants, sources and API keys with the credentials version.
 
-The credentials version is a counter in the `versions` row, by which gateways notice that their cached credentials are
-outdated. An ordinary change increments it first, which locks that row.
+The credentials version is a counter in the `versions` row. It tells gateways that their cached credentials are
+outdated. An ordinary change increments it first, which locks that row. In this module, `seen_version` is the version
+that the caller was authenticated against.
 
 An apply (`relay apply`) makes many changes in one shared transaction, and locks that row last. It therefore excludes
-its tenant's other changes with an advisory lock, and checks at its end that it missed none.
+its tenant's other changes with an advisory lock. Before it commits, it checks that the credentials have not changed.
 """
 
 from __future__ import annotations
@@ -33,8 +34,8 @@ class ApplyInProgress(Exception):
 async def exclude_applies(connection: Queryable, tenant: str, seen_version: int | None) -> None:
     """Keep applies out of the tenant until the transaction ends. Call this before taking any other lock.
 
-    A caller with a `seen_version` blocks its process's other credential changes, so it must not wait. It gets
-    `ApplyInProgress` at once.
+    Without a `seen_version`, wait for a running apply to end. With one, raise `ApplyInProgress` instead. Such a caller
+    blocks its process's other credential changes, so it must not wait.
     """
     if seen_version is None:
         await on(connection).execute("wait_for_apply", tenant)
@@ -43,7 +44,10 @@ async def exclude_applies(connection: Queryable, tenant: str, seen_version: int 
 
 
 async def bump_credentials(connection: Connection, seen_version: int | None) -> None:
-    """Increment the version, or raise `CredentialsChanged`. A shared transaction uses `require_unchanged` instead."""
+    """Increment the version. Raise `CredentialsChanged` if `seen_version` is given and is outdated.
+
+    A shared transaction postpones the increment until its end, and leaves the check to `require_unchanged`.
+    """
     if current_shared():
         await bump_version(lambda: on(connection).execute("bump_credentials", None))
     elif await on(connection).fetch_value("bump_credentials", seen_version) is None:
@@ -51,9 +55,10 @@ async def bump_credentials(connection: Connection, seen_version: int | None) -> 
 
 
 async def require_unchanged(connection: Connection, seen_version: int, tenants: Collection[str] | None) -> None:
-    """Raise `CredentialsChanged` if these tenants' credentials have changed, now or at the shared transaction's end.
+    """Raise `CredentialsChanged` if these tenants' credentials have changed since `seen_version`.
 
-    None stands for all tenants. Call this before the transaction's first change.
+    The check runs now, and again at the shared transaction's end. If `tenants` is None, it covers all tenants. Call
+    this before the transaction's first change.
     """
 
     async def check() -> None:
@@ -61,7 +66,8 @@ async def require_unchanged(connection: Connection, seen_version: int, tenants: 
             raise CredentialsChanged
 
     async def lock_and_check() -> None:
-        # Other writers lock the versions row first. Give way, in case its holder waits for a row of this transaction.
+        # Other writers lock the `versions` row first, and may then wait for a row that this transaction has locked.
+        # The timeout makes this transaction give way instead of deadlocking.
         await set_lock_timeout(connection)
         try:
             await on(connection).execute("lock_versions")
@@ -71,4 +77,4 @@ async def require_unchanged(connection: Connection, seen_version: int, tenants: 
         await check()
 
     await check()
-    await bump_version(lock_and_check)
+    await bump_version(lock_and_check)  # This postpones the step until the shared transaction's end.

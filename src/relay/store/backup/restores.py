@@ -38,7 +38,10 @@ class TableData:
 
 @dataclass(frozen=True, slots=True)
 class SchemaContents:
-    """The session's current schema, if it has one, with the names of its first few tables."""
+    """The session's current schema, if it has one, with the names of its first few tables.
+
+    `is_relay` is true if Relay's tables are on the search path.
+    """
 
     name: str | None
     is_relay: bool
@@ -70,8 +73,9 @@ async def describe_schema(database: Database) -> SchemaContents:
 async def load_dump(
     database: Database, steps_for: Callable[[str], AsyncGenerator[str | TableData]]
 ) -> AsyncIterator[LoadedDump]:
-    """Load a dump into the current schema, whose name `steps_for` receives, and commit after the block.
+    """Load a dump into the current schema, and commit after the block.
 
+    `steps_for` receives the schema's name, and yields the dump's steps. A step is an SQL script or a table's rows.
     May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`.
     """
     async with _restoring(database) as connection:
@@ -79,12 +83,13 @@ async def load_dump(
         await _require_free_function_names(connection)
         async with aclosing(steps_for(schema)) as steps:
             await _run(connection, steps)
-        restore = await _record(connection, None)
+        restore = await _record(connection, since=None)
         await connection.execute("analyze journal, receipts, deliveries, delivery_attempts, endpoints")
         yield LoadedDump(connection, schema, restore)
 
 
 async def _run(connection: Connection, steps: AsyncIterable[str | TableData]) -> None:
+    """Run a dump's steps. Then restore the search path, which a dump's scripts change."""
     search_path = await connection.fetchval("show search_path")
     async for step in steps:
         if isinstance(step, str):
@@ -97,8 +102,9 @@ async def _run(connection: Connection, steps: AsyncIterable[str | TableData]) ->
 
 
 async def record_restore(database: Database, since: datetime | None) -> Restore:
-    """Prepare a database that another tool restored to its state at `since`, which defaults to its last activity.
+    """Record a restore that another tool performed, and move the journal positions forward.
 
+    `since` is the time that the database was restored to. It defaults to the database's last activity.
     May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`.
     """
     async with _restoring(database) as connection:
@@ -112,12 +118,14 @@ async def _restoring(database: Database) -> AsyncIterator[Connection]:
         async with database.transaction() as connection:
             await on(connection).execute("prepare_bulk_session")
             await connection.execute("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
+            # Revoke the access that web roles, such as Supabase's `anon`, would get to the restored objects.
             async with closing_new_objects(connection, with_others=True):
                 yield connection
 
 
 @contextmanager
 def _rejections() -> Iterator[None]:
+    """Convert PostgreSQL's errors to `RestoreRejected`."""
     try:
         yield
     except (asyncpg.PostgresError, WriteRejected) as error:
@@ -148,18 +156,20 @@ def _require_empty(target: SchemaContents) -> str:
 
 
 async def _require_free_function_names(connection: Connection) -> None:
-    """Protect other applications' functions, which the migration after a restore could replace."""
+    """Reject the restore if a function has a name that Relay uses. The next migration could replace that function."""
     names = [row["name"] for row in await on(connection).fetch("function_names")]
     if taken := next((name for name in names if is_relay_object("function", name)), None):
         raise RestoreRejected(f"Relay needs the name of the existing function {taken}. Restore into a new database.")
 
 
 async def _record(connection: Connection, since: datetime | None) -> Restore:
+    """Record the restore, move the journal positions forward, end all portal sessions and expire all leases."""
     # An older backup lacks some tables, and another schema on the search path may have tables with their names.
     schema = await on(connection).fetch_value("relay_schema")
     await connection.execute("select set_config('search_path', $1, true)", schema)
     # The table of restores may be missing too, so run the migration that creates it.
-    await connection.execute(next(migration.sql for migration in migrations() if migration.name.endswith("_restores")))
+    create_table = next(migration.sql for migration in migrations() if migration.name.endswith("_restores"))
+    await connection.execute(create_table)
     next_positions = [row["next_number"] for row in await on(connection).fetch("lock_heads")]
     (activity,) = await on(connection).fetch("last_activity")
     restore = plan_restore(since or activity["since"], activity["now"], max(next_positions))

@@ -30,7 +30,8 @@ BATCH = 500
 class BulkJob:
     """A bulk re-drive or discard. It has moved `count` dead letters of an expected `total`, if that is known.
 
-    `maybe_outdated` counts those that it skipped, which might overwrite a later event at a `latest_only` endpoint.
+    `maybe_outdated` counts the dead letters that it skipped because they might overwrite a later event at a
+    `latest_only` endpoint.
     """
 
     id: UUID
@@ -58,7 +59,7 @@ class BulkJobStore:
         async with self._database.transaction() as connection:
             transaction = on(connection)
             await lock_tenant_jobs(transaction, tenant)
-            await endpoints_named(connection, tenant, job.filters.consumer)
+            await endpoints_named(connection, tenant, job.filters.consumer)  # Only to reject an unknown name.
             for other in map(_read, await transaction.fetch("running_bulk_jobs", tenant)):
                 if (other.is_discard, other.filters) == (job.is_discard, job.filters):
                     return other
@@ -104,14 +105,15 @@ class BulkSteps(JobSteps):
         bulk = _read(job)
         after = msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
         if not bulk.is_discard and self._database.disk is not None:
-            self._database.disk.check_reserve(CHANGE_SHARE)
-        entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
-        author = AuditActor(job["actor"], job["actor_tenant"], entry_id, job["user_name"])
+            self._database.disk.check_reserve(CHANGE_SHARE)  # Raises `DiskFull` if there is no space for a re-drive.
+        audit_entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
+        author = AuditActor(job["actor"], job["actor_tenant"], audit_entry_id, job["user_name"])
         requeuer = Requeuer(connection, job["tenant"], self._entropy)
         actions = BulkActions(requeuer, author)
         apply = actions.discard if bulk.is_discard else actions.redrive
         # Leave out the dead letters that are newer than the job.
-        filters = replace(bulk.filters, until=min(bulk.filters.until or job["created_at"], job["created_at"]))
+        created_at = job["created_at"]
+        filters = replace(bulk.filters, until=min(bulk.filters.until or created_at, created_at))
         try:
             result = await apply(filters, limit=self._batch, after=after)
         except UnknownConsumer:  # The endpoint was renamed, so the filter no longer says what the user confirmed.

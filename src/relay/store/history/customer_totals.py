@@ -21,7 +21,10 @@ from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, Delivery
 from relay.store.stats.activity import read_customer_activity
 
 ROUND_SECONDS = 5.0
-"""A round starts no further measurement after this long. The organizations that it left out go first in the next."""
+"""The time after which a round (one call of `save`) starts no further measurement.
+
+The organizations that it left out go first in the next round.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,15 +62,19 @@ class CustomerTotalsRecorder:
         due = self._turns.due(large, self._monotonic())
         workloads = await self._read_workloads(connection, due) if due else {}
         for organization, workload in workloads.items():
-            # A customer that has only scheduled deliveries is not among the busy ones.
-            depth = replace(workload.depth, scheduled=min(reporter.scheduled.get(organization, 0), MAX_COUNTED))
-            totals = msgspec.json.encode(CustomerTotals(activity[organization], replace(workload, depth=depth)))
-            await on(connection).execute("save_customer_totals", organization, totals.decode())
+            # The workload omits customers that have only scheduled deliveries, so use the reporter's own count.
+            scheduled = min(reporter.scheduled.get(organization, 0), MAX_COUNTED)
+            depth = replace(workload.depth, scheduled=scheduled)
+            totals = CustomerTotals(activity[organization], replace(workload, depth=depth))
+            await on(connection).execute("save_customer_totals", organization, msgspec.json.encode(totals).decode())
         await on(connection).execute("prune_customer_totals", large)
         return len(large)
 
     async def _read_workloads(self, connection: Connection, organizations: list[str]) -> dict[str, Workload]:
-        """Measure in one snapshot, because the customers with a delivery in flight change within milliseconds."""
+        """Measure each organization's busy customers, which are those with a backlog or recent traffic.
+
+        All queries share one snapshot, because the customers with a delivery in flight change within milliseconds.
+        """
         workloads: dict[str, Workload] = {}
         async with transaction(connection, snapshot=True):
             rows = await on(connection).fetch("busy_customers", timeout=MEASUREMENT_TIMEOUT_SECONDS)
