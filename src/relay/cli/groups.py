@@ -27,11 +27,15 @@ _PATHS = _ADMIN_PATHS | _ROOT_PATHS
 _SIMILARITY = 0.7
 
 _WARN_THEMSELVES = ("up", "gateway", "dispatcher", "testkit", "doctor", "admin")
-"""The commands that report unknown variables themselves, such as in their logs or findings."""
+"""The commands that report unknown environment variables themselves, such as in their logs or findings."""
 
 
 class Group(click.Group):
-    """A group with its own commands and those in `sections`. `list_commands` also has the old spellings."""
+    """A Click group that loads commands on demand.
+
+    Its commands are those added to it and those in `sections`, which lists them by their heading in the help.
+    `current_names` has the names of both. `list_commands` also has the old spellings.
+    """
 
     command_class = Command
 
@@ -42,11 +46,11 @@ class Group(click.Group):
         self._own_names = list(self.commands)  # The commands that are not in `sections`.
         # Where to import each command that is loaded on demand, as `MODULE` or `MODULE:NAME`.
         self._locations = {name: entry.module for name, entry in self._entries.items()}
-        prefix = "" if self.name == ROOT else self.name
+        own_group = "" if self.name == ROOT else self.name
         self._old = {}  # The old spellings in this group.
         for spelling, replacement in OLD_SPELLINGS.items():
             group, _, name = spelling.rpartition(" ")
-            if group == prefix and not spelling.startswith("-"):
+            if group == own_group and not spelling.startswith("-"):
                 self._old[name] = replacement
 
     def add_command(self, cmd: click.Command, name: str | None = None) -> None:
@@ -82,7 +86,8 @@ class Group(click.Group):
             guesses = " or ".join(f"`{guess}`" for guess in self._guesses(ctx, args))
             advice = f" Did you mean {guesses}?" if guesses else ""
             raise click.UsageError(f"No such command {args[0]!r}.{advice}", ctx) from None
-        # `deliveries` is both a group and an old command. The old command gets every command line that it accepts.
+        # `deliveries` is both a group and an old command, and `command` is then the old one. It gets every command line
+        # that it accepts. The group gets the others, if they are empty or start with a word that the group knows.
         if command and name in self._old and name in self.current_names and not _accepts(command, ctx, rest):
             group = self.current_command(name)
             if isinstance(group, Group):
@@ -104,6 +109,7 @@ class Group(click.Group):
         # A word that means `resend` leads to `relay events resend` below, even if a name here looks similar.
         if similar and verb != "resend":
             return [f"{ctx.command_path} {name}" for name in similar]
+        # Look outside this group.
         elsewhere = _PATHS.get(word) or GUESSED_COMMANDS.get(f"{self.name} {verb}") or GUESSED_COMMANDS.get(word)
         return [f"{ROOT} {elsewhere}"] if elsewhere else []
 
@@ -134,14 +140,15 @@ class Group(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:  # noqa: ARG002 - Click's signature
         width = max(map(len, self.current_names))
-        is_titled = self._sections and not self.commands
-        sections = self._sections if is_titled else {"Commands": self.current_names}
+        has_headings = bool(self._sections) and not self.commands
+        sections = self._sections if has_headings else {"Commands": self.current_names}
         for title, names in sections.items():
             with formatter.section(title):
                 formatter.write_dl([(name.ljust(width), self._summary(name, 200)) for name in names])
 
 
 def warn_of_variables(ctx: click.Context) -> None:
+    """Warn about unknown environment variables, unless the subcommand does so itself."""
     if ctx.invoked_subcommand not in _WARN_THEMSELVES:
         # Import this lazily, so that `relay --help` loads no other package.
         ctx.obj.warn(*import_module("relay.settings.loader").variable_warnings(os.environ))
@@ -196,6 +203,7 @@ def _guess_at_root(ctx: click.Context, word: str, next_word: str) -> list[str]:
 
 
 def _guess_path(word: str) -> str | None:
+    """Return the command that a synonym, an old spelling or a typo stands for, such as `endpoints` for `webhooks`."""
     if word in GUESSED_COMMANDS:
         return GUESSED_COMMANDS[word]
     old = {name: replacement.new for name, replacement in OLD_SPELLINGS.items() if name.isalpha()}
@@ -205,7 +213,7 @@ def _guess_path(word: str) -> str | None:
 
 
 def _with_verb(ctx: click.Context, path: str | None, verb: str) -> str | None:
-    """Return the command that applies a verb to the resource of `path`, if there is one."""
+    """Return the command `relay PATH VERB` if it exists. Otherwise try the first word of `path` with the verb."""
     if not (path and verb):
         return None
     group = path.split()[0]

@@ -116,7 +116,8 @@ OLD_SPELLINGS: Mapping[str, OldSpelling] = {
 }
 """Every released spelling that the help no longer lists. Each works as it did, and the reference lists them."""
 
-# Each real verb, and below each real command, with the words that a user may type instead. Errors suggest them.
+# These two tables map each real verb or command to the words that a user may type instead. The error for such a word
+# suggests the real one.
 _VERBS = {
     "list": "ls search find",
     "show": "get describe view info inspect read cat payload",

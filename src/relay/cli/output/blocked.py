@@ -27,6 +27,7 @@ MAX_ENDPOINTS = 5
 """The maximum number of endpoints to fetch when explaining why deliveries are waiting."""
 
 _UNBLOCKED_REASONS = (None, "scheduled", "retry", "ack")
+"""The values of a delivery's `waiting_for` that do not mean that its endpoint is blocked."""
 
 
 def next_commands(receipt: ReceiptDetail) -> Iterator[str]:
@@ -41,7 +42,7 @@ def resume_command(name: str) -> str:
 def endpoint_note(relay: ApiClient, endpoint: EndpointShown) -> str | None:
     """Explain why Relay is not sending to the endpoint, or return None if nothing prevents sending."""
     if endpoint["state"] != "active":
-        name_owner(relay, endpoint)
+        name_owner(relay, endpoint)  # The suggested command then names the endpoint's tenant.
     return blocked_note(endpoint, resume_command(endpoint["name"]))
 
 

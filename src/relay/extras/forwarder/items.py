@@ -70,18 +70,19 @@ class MessageFormat:
     id_prefix: str = ""
 
     def to_item(self, message: Message) -> Item | Rejected:
+        """Convert a message. Its ID, key and headers supply the fields that its body does not set."""
         if not message.body:
             return Rejected(ErrorCode.MALFORMED, "The message is empty or a tombstone.")
         key = nearest_ordering_key(message.key or b"")
         defaults: dict[str, object] = {"event_id": self._event_id(message), "ordering_key": key}
-        if times := [value for name, value in message.headers if name.lower() == deliver_at.HEADER]:
-            defaults["deliver_at"] = b", ".join(times).decode("latin-1")  # The gateway validates it.
-        if lists := [value for name, value in message.headers if name.lower() == channels.HEADER]:
-            defaults["channels"] = channels.split_channels(b",".join(lists))
+        if time_headers := [value for name, value in message.headers if name.lower() == deliver_at.HEADER]:
+            defaults["deliver_at"] = b", ".join(time_headers).decode("latin-1")  # The gateway validates it.
+        if channel_headers := [value for name, value in message.headers if name.lower() == channels.HEADER]:
+            defaults["channels"] = channels.split_channels(b",".join(channel_headers))
         try:
             if self.type is None:
                 return _with_defaults(message.body, defaults, key)
-            decode_json(_decode_value, message.body)
+            decode_json(_decode_value, message.body)  # Only checks that the body is exactly one JSON value.
             headers = [(name.lower().encode(), value) for name, value in message.headers]
             event_type = self.type if isinstance(self.type, str) else read_source_type(self.type, headers, message.body)
         except ProblemError as error:
@@ -103,6 +104,7 @@ class MessageFormat:
         return f"{name} ({', '.join(fields)})"
 
     def _event_id(self, message: Message) -> str:
+        """Return the prefix and the message's ID. Hash an ID that would not make a valid idempotency key."""
         # A random ID cannot reveal a redelivery, but it makes this forwarder's own retries safe.
         message_id = message.id or str(uuid4())
         try:
@@ -112,6 +114,7 @@ class MessageFormat:
 
 
 def _quote_fields(item: bytes, *names: str) -> list[str]:
+    """Return text such as `type 'order.paid'` for each of these fields that is a string in the item."""
     try:
         fields = decode_json(_open, item)
     except (ProblemError, msgspec.ValidationError):
@@ -126,7 +129,10 @@ def _quote_fields(item: bytes, *names: str) -> list[str]:
 
 
 def _with_defaults(body: bytes, defaults: dict[str, object], key: str | None) -> Item | Rejected:
-    """Append the fields that an item omits or sets to null. Of two fields with one name, Relay reads the last."""
+    """Append the default of each field that the body omits or sets to null.
+
+    A null field then appears twice. That is safe, because Relay reads the last of two fields with the same name.
+    """
     try:
         fields = decode_json(_decode_fields, body)
     except msgspec.ValidationError:

@@ -83,12 +83,12 @@ def command(
     with _errors_of("URL"):
         source = find_queue(url, os.environ, is_source=True, group=group)
     with _errors_of("--dead-letter"):
-        rejected = None if dead_letter is None else find_queue(dead_letter, os.environ, is_source=False)
-    if rejected is not None and rejected.name == source.name:
+        dead_letter_queue = None if dead_letter is None else find_queue(dead_letter, os.environ, is_source=False)
+    if dead_letter_queue is not None and dead_letter_queue.name == source.name:
         raise click.UsageError("--dead-letter has the source's name. Use another queue or topic.")
     with connect(read_settings()) as relay:
         progress, capacity = Progress(streams, source.url), Capacity.of(buffer_mib * MIB)
-        asyncio.run(_run(Forwarder(source, rejected, relay, message_format, progress, capacity=capacity)))
+        asyncio.run(_run(Forwarder(source, dead_letter_queue, relay, message_format, progress, capacity=capacity)))
 
 
 async def _run(forwarder: Forwarder) -> None:
@@ -115,6 +115,7 @@ def _message_format(event_type: str | None, type_from: str | None, id_prefix: st
 
 @contextmanager
 def _errors_of(parameter: str) -> Iterator[None]:
+    """Convert a `ValueError` into a usage error that names the parameter."""
     try:
         yield
     except ValueError as error:

@@ -45,7 +45,8 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         raise CommandFailed("The tenant '*' works only with --subject. Omit it.", WRONG_USAGE)
     everywhere = subject is not None and relay.spans_tenants
     where = " in every tenant that your key can reach" if everywhere else ""
-    omits_customers = subject is not None and note_omitted_customers(relay, streams)
+    # If the erasure omits an organization's customers, this prints a note that says how to include them.
+    has_noted_customers = subject is not None and note_omitted_customers(relay, streams)
     confirm_unless(
         yes, f"Permanently erase {receipt_id or 'all events of this subject'}{where}?", "Nothing was erased."
     )
@@ -62,7 +63,7 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         raise CommandFailed(f"The erasure {erasure['id']} is queued but not advancing. Start a dispatcher.")
     streams.result(erasure, f"Events erased: {erasure['count']} ({erasure['id']})")
     if not erasure["count"] and not everywhere:
-        remedy = "" if omits_customers else "For a customer's events, pass --tenant. "
+        remedy = "" if has_noted_customers else "For a customer's events, pass --tenant. "
         streams.note(
             f"This tenant has no unerased events with that subject. {remedy}"
             "A vendor's event has a subject only if its source had --subject-from when it arrived."

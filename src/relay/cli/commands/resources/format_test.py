@@ -51,13 +51,12 @@ def command(streams: Streams, /, format_file: str, request_file: str, secret_fil
     if [format_file, request_file, secret_file].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     fields, scheme = read_file(format_file, _decode_format, streams)
-    # The headers that carry the event's ID and type.
-    named = [name.lower() for name in (fields.event_id_header, fields.event_type_header) if name]
+    id_and_type_headers = [name.lower() for name in (fields.event_id_header, fields.event_type_header) if name]
     if scheme.signs_url and not url:
         raise click.UsageError("This format signs the URL. Pass it with --url.")
     captured = read_file(request_file, decode_request, streams)
-    differences = compare_format(fields.hmac, named, captured, read_secret(secret_file, streams), url)
-    others = other_headers(scheme, named, captured)
+    differences = compare_format(fields.hmac, id_and_type_headers, captured, read_secret(secret_file, streams), url)
+    others = other_headers(scheme, id_and_type_headers, captured)
     lines = [difference.message for difference in differences] or ["The format matches the request."]
     if others and not differences:
         lines.append(f"Receivers may also check these headers, which the format does not set: {', '.join(others)}")

@@ -67,20 +67,29 @@ def load(data: bytes) -> Document:
     try:
         return _Reader(text).document()
     except yaml.MarkedYAMLError as error:
-        hint = next((hint for start, hint in _HINTS.items() if re.search(f"(?m)^ *{start}", text)), _DEFAULT_HINT)
-        detail = f"Invalid YAML: {error.problem}. {hint}"
+        detail = f"Invalid YAML: {error.problem}. {_syntax_hint(text)}"
         raise InvalidFile(detail, error.problem_mark.line + 1, error.problem_mark.column + 1) from None
 
 
+def _syntax_hint(text: str) -> str:
+    for line_start, hint in _HINTS.items():
+        if re.search(f"(?m)^ *{line_start}", text):
+            return hint
+    return _DEFAULT_HINT
+
+
 def load_value(text: str) -> object:
-    """Parse one YAML or JSON value. Return other text unchanged."""
+    """Parse one YAML or JSON value. Return the text unchanged if it is a string, or is not exactly one value."""
     try:
-        value = load(f'{{"value": {text}\n}}'.encode()).value
+        wrapper = load(f'{{"value": {text}\n}}'.encode()).value
     except InvalidFile:
         return text
-    # A blank or a comment would read as null.
-    is_one_value = list(value) == ["value"] and (value["value"] is not None or text.strip().lower() in ("null", "~"))
-    return value["value"] if is_one_value and not isinstance(value["value"], str) else text
+    if list(wrapper) != ["value"]:  # Text such as `1, 2` adds keys to the wrapper.
+        return text
+    value = wrapper["value"]
+    if value is None and text.strip().lower() not in ("null", "~"):  # A blank or a comment also reads as null.
+        return text
+    return text if isinstance(value, str) else value
 
 
 class _Reader:
@@ -127,7 +136,7 @@ class _Reader:
         return value
 
     def _scalar(self, event: yaml.ScalarEvent) -> object:
-        if event.style or event.tag:
+        if event.style or event.tag:  # Quotes, a block style or the tag `!!str` make it text.
             return event.value
         _check_spaces(event)
         if not event.value and _COMMENT_AS_VALUE.match(self._text, event.end_mark.index):
@@ -189,7 +198,7 @@ def _check_spaces(event: yaml.ScalarEvent) -> None:
 
 
 def dump(value: object) -> str:
-    """Write YAML that `load` reads as the same value. Text that YAML 1.1 would retype is quoted too."""
+    """Write YAML that `load` reads as the same value. Also quote text such as `no`, a boolean in YAML 1.1."""
     return str(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=120))
 
 

@@ -25,10 +25,10 @@ _NOT_PREVIEWED = "The changes were not tried on recent events."
 _TRIED_FIELDS_BY_SECTION = {"endpoints": TRIED_FIELDS, "sources": ("type_prefix",), "settings": ("strict_schemas",)}
 
 _SOURCE_FIELDS_WITHOUT_GAP = ("type_prefix", "secret", "keep_rejected", "expect_every_seconds")
-"""A change to any other field of a source makes the preview incomplete.
+"""The fields of a source that can change without making the preview incomplete.
 
-Those fields decide how Relay turns a request into an event, and the preview sees only stored events. A new secret gets
-its own warnings.
+The other fields decide how Relay turns a request into an event, and the preview sees only stored events. A new secret
+gets its own warnings.
 """
 
 

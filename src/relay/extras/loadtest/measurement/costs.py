@@ -49,13 +49,13 @@ class UsageRecorder:
 
         Raise `RuntimeError` if no sample was taken while the load generator was running.
         """
-        posting = [index for index, sample in enumerate(self.samples) if sample.posting]
-        if not posting:
+        under_load = [index for index, sample in enumerate(self.samples) if sample.posting]
+        if not under_load:
             raise RuntimeError("the load ended before resource usage could be sampled")
-        after = self.samples[posting[-1] + 1 :]
-        last = next((sample for sample in after if not sample.backlog), self.samples[-1])
-        before = self.samples[max(posting[0] - 1, 0)]
-        return last.usage.since(before.usage)
+        after_load = self.samples[under_load[-1] + 1 :]
+        drained = next((sample for sample in after_load if not sample.backlog), self.samples[-1])
+        before_load = self.samples[max(under_load[0] - 1, 0)]
+        return drained.usage.since(before_load.usage)
 
 
 @contextlib.asynccontextmanager
@@ -71,7 +71,7 @@ async def record_usage(env: BenchEnvironment) -> AsyncIterator[UsageRecorder]:
             task.cancel()
             await asyncio.wait([task])
     if not task.cancelled():
-        task.result()
+        task.result()  # Raise the error that ended the sampling.
 
 
 async def _sample_forever(recorder: UsageRecorder, env: BenchEnvironment, health: HealthStore) -> None:

@@ -37,7 +37,10 @@ class PortalSignIn:
 async def create_portal_session(
     ctx: Context, reference: str, new: PortalSessionNew, base: str, feature_flags: Sequence[str] = ()
 ) -> PortalSessionCreated:
-    """Create a session for the customer with this id or uid. `RELAY_PORTAL_ORIGIN` overrides the URL's `base`."""
+    """Create a session for the customer with this id or uid.
+
+    Its URL starts with `RELAY_PORTAL_ORIGIN` if that is set, and otherwise with `base`.
+    """
     if not new.read_only and Scope.PORTAL not in ctx.caller.scopes:
         detail = "The support scope can create only read-only portal sessions. Set `read_only` to true."
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.PORTAL))
@@ -68,7 +71,7 @@ async def revoke_portal_sessions(ctx: Context, reference: str) -> None:
 
 @command(Scope.READ, portal=True, on_full_disk=True)
 async def end_own_session(ctx: Context) -> bool:
-    """Revoke the caller's portal session. Return false if the caller is not one."""
+    """Revoke the caller's portal session. Return false if the caller has none."""
     if ctx.caller.portal is not None:
         await ctx.deps.store(PortalSessions).revoke(ctx.tenant, ctx.author, ctx.caller.portal.id)
     return ctx.is_portal

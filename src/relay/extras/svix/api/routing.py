@@ -87,10 +87,12 @@ class Request:
     async def application(self, *, cached: bool = False) -> Client:
         """Return a client that acts in the path's application. Raise `ProblemError` (`not_found`) if there is none.
 
-        With `cached`, the application may have been deleted or lost its uid. An append detects both.
+        With `cached`, look in this process's cache first. The application may then have been deleted or lost its uid.
+        An append detects both cases.
         """
         deps, caller = self.client.deps, self.client.caller
         organization, customers = caller.organization or "", deps.authenticator.customers
+        # The path's value can be a uid or an id, so there can be several keys. The best match comes first.
         keys = [(organization, reference) for reference in _customer_lookups(self.path["app"])]
         customer = _first_in(organization, map(customers.cached, keys)) if cached else None
         if customer is None:
@@ -99,10 +101,11 @@ class Request:
         if customer is not None:
             credentials = await deps.authenticator.credential_cache.cached()
             switched = in_tenant(caller, credentials, customer.id, customer)
-            if isinstance(switched, Caller):
+            if isinstance(switched, Caller):  # Otherwise, the caller may not act in this customer.
                 return Client(deps, switched)
         if cached:
-            # No append will check the cached credentials, and a revoked key must not go on to create the application.
+            # The token was checked only against cached credentials, and no append will verify them now. Check it
+            # against the latest ones, so that a revoked key cannot go on to create the missing application.
             await deps.authenticator.authenticate_digest(caller.presented.bearer)
         raise ProblemError(NO_SUCH_APPLICATION)
 
@@ -161,7 +164,8 @@ class Router:
         """List a handler in the OpenAPI document. Put this below `operation`. The default status is 200 or 204."""
 
         def register(handler: Handler) -> Handler:
-            self._descriptions[handler] = Description(response, statuses or (200 if response else 204,), body, query)
+            default_status = 200 if response else 204
+            self._descriptions[handler] = Description(response, statuses or (default_status,), body, query)
             return handler
 
         return register
@@ -178,9 +182,10 @@ class Router:
         """Register a handler for a method and a path below `/api/v1`, such as `GET /app/{app}`.
 
         `scope` defaults to `read` for GET and to `admin` for other methods. Any of `alternatives` is also enough.
-        Portal tokens get 403 unless `portal` is set, and a `public` operation needs no token. Set `ingests` if the
-        handler appends an event: the token is then checked against cached credentials, which the append verifies, and
-        the handler applies `Idempotency-Key` itself.
+        Portal tokens get 403 unless `portal` is set, and a `public` operation needs no token.
+
+        Set `ingests` if the handler appends an event. The token is then checked against cached credentials, which the
+        append verifies. Such a handler applies `Idempotency-Key` itself.
         """
         method, path = request_line.split()
 

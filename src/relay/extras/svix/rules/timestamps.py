@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import re
 
+# For example, `2026-01-05T09:30:00Z` or `2026-1-5 9:30:00.25 +0100`.
 # An unencoded plus sign in a query string arrives as a space.
 _TIMESTAMP = re.compile(
     r"(\d{4})-(\d\d?)-(\d\d?)[T ](\d\d?):(\d\d?):(\d\d?)(\.\d+)? ?(?:Z|UTC|([ +-]\d\d):?(\d\d))",
     re.ASCII | re.IGNORECASE,
 )
-# Clients send their language's lowest or highest time for "no bound". An offset must not make it overflow.
+# Clients send their language's lowest or highest time for "no bound". Dates are clamped to these days, so that applying
+# a time zone offset cannot overflow.
 _FIRST_DAY, _LAST_DAY = "0001-01-02", "9999-12-30"
 
 

@@ -1,6 +1,7 @@
 """Manage an organization's customers as Svix applications.
 
-An application is named by its Svix-format id, its uid or its tenant id.
+An application is named by its Svix-format id, its uid or its tenant id. A Svix-format id either was imported from Svix
+and is stored, or is an encoding of the tenant id.
 """
 
 from __future__ import annotations
@@ -29,9 +30,10 @@ class ApplicationExists(Exception):
 
 @command(Scope.ADMIN, Scope.PORTAL)
 async def create_application(ctx: Context, name: str, settings: Mapping[str, Any]) -> TenantRow:
-    """Create a customer with these other fields of `TenantConfig`. Raise `ApplicationExists` on a conflict."""
+    """Create a customer. `settings` holds fields of `TenantConfig`. Raise `ApplicationExists` on a conflict."""
     require_manager(ctx)
-    config = _with_settings(ctx, TenantConfig(name, TenantKind.CUSTOMER, ctx.tenant, unrouted=Unrouted.CLOSE), settings)
+    defaults = TenantConfig(name, TenantKind.CUSTOMER, ctx.tenant, unrouted=Unrouted.CLOSE)
+    config = _with_settings(ctx, defaults, settings)
     if config.svix_id is not None and await _find(ctx, config.svix_id) is not None:
         raise ApplicationExists
     try:
@@ -44,7 +46,7 @@ async def create_application(ctx: Context, name: str, settings: Mapping[str, Any
 
 @command(Scope.ADMIN, Scope.PORTAL)
 async def change_application(ctx: Context, reference: str, settings: Mapping[str, Any]) -> TenantRow | None:
-    """Change these fields of `TenantConfig`. Return None if there is no such application.
+    """Change the fields of `TenantConfig` that `settings` holds. Return None if there is no such application.
 
     Raise `ApplicationExists` on a conflict.
     """
@@ -76,10 +78,11 @@ async def find_application(ctx: Context, reference: str) -> TenantRow | None:
 async def list_applications(ctx: Context, *, start: str | None, ascending: bool, limit: int) -> list[TenantRow]:
     """List applications by creation time, starting just past the application id `start`, which need not exist."""
     require_manager(ctx)
+    start_tenant: str | None = None
     if start is not None:
-        # Convert the id to a tenant ID. An imported id is stored, and any other one encodes the tenant ID.
-        start = await ctx.tenants.find_imported(ctx.tenant, start) or ids.customer_references(start)[-1]
-    return await ctx.tenants.customers(ctx.tenant, start=start, ascending=ascending, limit=limit)
+        # Unless the id was imported, it encodes the tenant ID, which `customer_references` returns last.
+        start_tenant = await ctx.tenants.find_imported(ctx.tenant, start) or ids.customer_references(start)[-1]
+    return await ctx.tenants.customers(ctx.tenant, start=start_tenant, ascending=ascending, limit=limit)
 
 
 def _with_settings(ctx: Context, config: TenantConfig, settings: Mapping[str, Any]) -> TenantConfig:
@@ -91,7 +94,7 @@ def _with_settings(ctx: Context, config: TenantConfig, settings: Mapping[str, An
 async def _find(ctx: Context, application: str) -> TenantRow | None:
     """Find an application of the caller's organization. A caller that acts in an application finds only that one."""
     organization = ctx.caller.organization
-    # A uid can look like a tenant ID. The customer with that uid then takes precedence.
+    # `uid_first` returns a `UidOrId` for a uid that looks like a tenant ID. A customer with that uid takes precedence.
     if organization and isinstance(uid := uid_first(application), UidOrId):
         customers = await ctx.tenants.find_customers([(organization, uid)])
         application = next((customer.id for customer in customers.values()), application)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import timedelta
 from urllib.parse import quote, urlencode
 from uuid import UUID
@@ -84,28 +84,37 @@ def blocked_reason(endpoint: EndpointShown) -> str:
 
 
 def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
-    """Choose the next step toward a working endpoint. Dead letters come last, because they would fail again."""
+    """Choose the action to suggest for an endpoint: `resume`, `recover`, `redrive` or `test`.
+
+    A re-drive is suggested only if the endpoint is not failing, because its dead letters would fail again.
+    """
     if endpoint.state != "active":
         return "resume"
     # `opens_at` is when the blocking limit ends. If every delivery is due after that, ending it early sends nothing.
     is_held_up = health.next_attempt_at is not None and health.next_attempt_at == health.opens_at
-    if is_held_up and health.closed_by in ("breaker", "retry_after"):
-        return "recover" if health.closed_by == "breaker" else "resume"
+    if is_held_up and health.closed_by == "breaker":
+        return "recover"
+    if is_held_up and health.closed_by == "retry_after":
+        return "resume"
     return "redrive" if health.dead and endpoint.health != "failing" else "test"
 
 
 def failure_rows(groups: Sequence[FailuresShown]) -> list[FailureRow]:
-    """Merge the groups that have the same error code."""
+    """Return one row for each error code, the most frequent first. Each row links to its latest failure."""
     rows: dict[str, FailureRow] = {}
     for group in sorted(groups, key=lambda failures: failures.last_at):
-        code = group.error_class or (f"http_{group.status_code}" if group.status_code else _script_or_consumer(group))
-        row = FailureRow(code, group.count, group.last_at, receipt_url(group.receipt_id))
-        rows[code] = replace(row, count=row.count + rows[code].count) if code in rows else row
+        code = _error_code(group)
+        earlier_count = rows[code].count if code in rows else 0
+        rows[code] = FailureRow(code, earlier_count + group.count, group.last_at, receipt_url(group.receipt_id))
     return sorted(rows.values(), key=lambda failure_row: -failure_row.count)
 
 
-def _script_or_consumer(group: FailuresShown) -> str:
-    """Return the code of failures without an error class or status: a script failed, or a pull consumer nacked."""
+def _error_code(group: FailuresShown) -> str:
+    if group.error_class:
+        return group.error_class
+    if group.status_code:
+        return f"http_{group.status_code}"
+    # Either a script failed, or a pull consumer nacked the delivery.
     return "transformation_failed" if (group.reason or "").startswith("not sent") else "rejected"
 
 

@@ -46,11 +46,11 @@ def _list_url(visit: PageVisit) -> str:
 
 
 async def watch_receipt(visit: PageVisit) -> Response:
-    return await _watch(visit, Selection.read(visit.request.query_params), None)
+    return await _watch(visit, Selection.read(visit.request.query_params), back=None)
 
 
 async def watch_panel(visit: PageVisit) -> Response:
-    return await _watch(visit, IN_PANEL, _list_url(visit))
+    return await _watch(visit, IN_PANEL, back=_list_url(visit))
 
 
 async def _watch(visit: PageVisit, selection: Selection, back: str | None) -> Response:
@@ -63,7 +63,8 @@ async def _watch(visit: PageVisit, selection: Selection, back: str | None) -> Re
     def write(watched: TimedSnapshot) -> Iterator[ServerSentEvent]:
         snapshot = watched.snapshot
         if watched.read_by < joined_at and snapshot.receipt != current:
-            return  # Browsers share a poller, and this result predates the page. The next poll sends a new one.
+            # Browsers share a poller, and it read this result before this browser joined. The next poll sends another.
+            return
         view = {"event_view": event_view(visit, snapshot, selection, back, is_update=True)}
         yield ServerSentEvent("story", render("receipts/event_view.html", view))
         if snapshot.receipt.state == "closed":
