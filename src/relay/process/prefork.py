@@ -107,7 +107,8 @@ class ForkedWorkers:
         report.setblocking(False)
         while chunk := await asyncio.get_running_loop().sock_recv(report, 65536):
             self._report += chunk
-        result = json.loads(self._report) if self._report.endswith(b"\n") else "Cannot load workers. See the log above."
+        is_complete = self._report.endswith(b"\n")
+        result = json.loads(self._report) if is_complete else "Cannot load workers. See the log above."
         if isinstance(result, str):
             raise CannotRun(result)
         os.waitpid(loader, 0)  # noqa: ASYNC222 - The loader is exiting. Its workers are then this process's children.

@@ -202,9 +202,11 @@ async def find_event_type(ctx: Context, name: str) -> EventType | None:
 
 
 def is_visible(ctx: Context, entry: CatalogEntry) -> bool:
-    """Return whether the caller may see a type. Feature flags hide it from portal sessions that have none of them."""
+    """Return whether the caller may see a type. If it has feature flags, a portal session needs one of them."""
     session = ctx.caller.portal
-    return session is None or not entry.feature_flags or not set(entry.feature_flags).isdisjoint(session.feature_flags)
+    if session is None or not entry.feature_flags:
+        return True
+    return any(flag in session.feature_flags for flag in entry.feature_flags)
 
 
 def check_name(name: str) -> None:
@@ -220,7 +222,10 @@ def check_name(name: str) -> None:
 async def store_entry(
     ctx: Context, name: str, decide: Callable[[CatalogEntry | None], CatalogEntry]
 ) -> tuple[CatalogRow, bool]:
-    """Store the entry that `decide` returns for the current one, if any. Return it, and whether it is new."""
+    """Store the entry that `decide` returns. Return the stored row, and whether it is new.
+
+    `decide` receives the current entry, or None if there is none.
+    """
     check_name(name)
     try:
         return await ctx.deps.store(EventTypeStore).put(ctx.tenant, name, decide, ctx.author)

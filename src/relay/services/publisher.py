@@ -56,7 +56,7 @@ class NewMessage(NamedTuple):
 
 
 class Published(NamedTuple):
-    """A durably stored message. `is_earlier` means that it comes from an earlier request with the same key."""
+    """A durably stored message. `is_earlier` is true if an earlier request with the same idempotency key stored it."""
 
     receipt_id: UUID
     is_earlier: bool

@@ -51,10 +51,10 @@ class Watcher(Generic[K]):
         self._by_tenant: Counter[str] = Counter()
 
     async def until_ready(self, key: K, *, tenant: str, seconds: float, gone: asyncio.Future[Any]) -> bool:
-        """Wait up to `seconds` for the key to be ready or for the process to shut down, and return whether either was.
+        """Wait until the key is ready or the process shuts down, and then return True.
 
-        Return early if the client disconnects (`gone` completes). Raises `ProblemError` (`overloaded`), or any error
-        from polling, such as `StoreUnavailable`.
+        Return False if `seconds` pass first, or if the client disconnects (`gone` completes). Raises `ProblemError`
+        (`overloaded`), or any error from polling, such as `StoreUnavailable`.
         """
         if not fair_share.fits(1, held=self._by_tenant[tenant], total=self.waiting, limit=self._max_waiters):
             raise reject(ErrorCode.OVERLOADED, "Too many requests are waiting. Try again shortly.")
@@ -63,7 +63,7 @@ class Watcher(Generic[K]):
         try:
             await asyncio.wait({waiter, gone}, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
             if waiter.done():
-                await waiter
+                await waiter  # This raises the polling error, if there was one.
             return waiter.done()
         finally:
             waiter.cancel()

@@ -24,9 +24,10 @@ A whole secret of this length or shorter is never redacted, because it would oft
 """
 
 _MIN_WORD_LENGTH = 4
-"""A word of this length is redacted from a script's message if it is part of a credential."""
+"""The length of the shortest word that is redacted from a script's message for being part of a credential."""
 
 _MAX_PAIRS = 8
+"""How many `name=value` pairs of one value, such as a cookie, are searched for credentials."""
 _PAIR_VALUE = re.compile(r"""=["']?([^\s;,&"']+)""")
 """The value in `name=value`, which may be quoted."""
 _WORD = re.compile(r"\w+")
@@ -81,6 +82,7 @@ class MessageRedactor:
     """Removes credentials, and also their fragments, from the text that a script throws or logs.
 
     Pass only values that the script can read. It could otherwise find a credential by guessing one piece at a time.
+    The attribute `whole` is a redactor that removes only whole credentials.
     """
 
     def __init__(self, values: Iterable[str], url: str) -> None:
@@ -97,6 +99,7 @@ class MessageRedactor:
 
     def redact(self, text: str) -> str:
         text = self.whole.redact_text(text)
+        # Look for a fragment in every run of `MIN_PREFIX_LENGTH` characters, and in every whole word.
         spans = [(start, start + MIN_PREFIX_LENGTH) for start in range(len(text) - MIN_PREFIX_LENGTH + 1)]
         spans += [word.span() for word in _WORD.finditer(text)]
         hidden: set[int] = set()
@@ -125,7 +128,7 @@ def find_credentials(values: Iterable[str], url: str = "") -> set[str]:
 
 
 def with_encodings(values: Iterable[str]) -> set[str]:
-    """Return the values, and the Base64 and hexadecimal forms that a script can give their credentials."""
+    """Return the values, and the credentials in them as a script might encode them: in Base64 or hexadecimal."""
     originals = set(values)
     encodings: set[str] = set()
     for value in originals:
@@ -137,10 +140,10 @@ def with_encodings(values: Iterable[str]) -> set[str]:
 
 
 def _base64_forms(data: bytes) -> set[str]:
-    """Return the Base64 of `data` as it can appear within the Base64 of a longer text.
+    """Return each form that `data` can take within the Base64 of a longer text.
 
-    That depends on how many bytes come first. The characters at both ends are cut off, because they also depend on the
-    adjacent bytes.
+    Base64 encodes groups of three bytes, so the form depends on whether 0, 1 or 2 bytes of a group precede `data`. The
+    characters at both ends are cut off, because they also depend on the adjacent bytes.
     """
     forms = set()
     for bytes_before, encode in product(range(3), (b64encode, urlsafe_b64encode)):
@@ -167,7 +170,10 @@ def _basic_credentials(value: str) -> list[str]:
 
 
 def _path_tokens(url: str) -> list[str]:
-    """Return the tokens in a URL without a query. A token too short to redact alone includes the text before it."""
+    """Return the tokens in a URL that has no query.
+
+    If a token is too short to redact alone, return it together with the text before it.
+    """
     tokens: list[str] = []
     for token in set(url_credentials(url)):
         missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))

@@ -20,7 +20,7 @@ from relay.web.bodies import WHOLE_RESPONSE
 _SCOPE_KEY = "relay.public_url"
 _PAGES = ("/console", "/portal", "/docs")
 _BATCHES = ("/v1/events", "/v1/events/batch")
-"""The paths at which a successful response can contain problem documents."""
+"""The paths at which a successful response can contain problem documents (JSON errors whose `type` is a link)."""
 
 # Each pattern ends where the prefix belongs. Users' text cannot match, because HTML and JSON escape its quotes.
 _ROOT_PATH = re.compile(rb"^(?=/(?!/))")  # The start of "/console", but not of "//example.com".
@@ -70,10 +70,11 @@ class PublicUrlMiddleware:
         elif self._has_portal_origin and _is_under(scope["path"], "/portal"):
             prefix = ""
         if self._origin in scope["headers"]:
-            # The CSRF check compares `Origin` with `Host`, which the proxy may have replaced. `Host` must not
-            # change, because anonymous access depends on it.
-            own = (b"origin", b"http://" + dict(scope["headers"]).get(b"host", b""))
-            scope["headers"] = [own if header == self._origin else header for header in scope["headers"]]
+            # The CSRF check compares `Origin` with `Host`, which the proxy may have replaced. So rewrite the public
+            # origin to match `Host`. `Host` itself must not change, because anonymous access depends on it.
+            host = dict(scope["headers"]).get(b"host", b"")
+            host_origin = (b"origin", b"http://" + host)
+            scope["headers"] = [host_origin if header == self._origin else header for header in scope["headers"]]
         await self._app(scope, receive, _PublicSender(send, scope["path"], prefix, is_https=self._is_https).send)
 
 
@@ -82,7 +83,10 @@ def _is_under(path: str, prefix: str) -> bool:
 
 
 class _PublicSender:
-    """A `send` wrapper for one response. It relies on each page or server-sent event being a single message."""
+    """A `send` wrapper that adds the prefix to one response's links, redirects and cookies.
+
+    It relies on each page or server-sent event being a single ASGI message.
+    """
 
     __slots__ = ("_held_start", "_is_https", "_links", "_path", "_prefix", "_send")
 
@@ -97,7 +101,7 @@ class _PublicSender:
     async def send(self, message: Message) -> None:
         if message["type"] == "http.response.start":
             await self._start(message)
-        elif message["type"] == WHOLE_RESPONSE:
+        elif message["type"] == WHOLE_RESPONSE:  # Relay's own ASGI extension sends a response in one message.
             response = message["response"]
             if links := self._link_pattern(response.status, response.media_type):
                 message["response"] = replace(response, body=self._add_prefix(links, response.body))
@@ -124,7 +128,10 @@ class _PublicSender:
         await self._send(message)
 
     def _link_pattern(self, status: int, media_type: bytes) -> re.Pattern[bytes] | None:
-        """Return the pattern of a body's links. A stored payload can have any media type, and must never change."""
+        """Return the pattern that finds the body's links, or None to leave the body unchanged.
+
+        The media type alone is not enough, because a stored payload can have any media type and must never change.
+        """
         if (status >= 400 and media_type == problems.MEDIA_TYPE) or self._path in _BATCHES:
             return _IN_PROBLEM
         is_page = self._path.startswith(_PAGES) and media_type.startswith((b"text/html", b"text/event-stream"))

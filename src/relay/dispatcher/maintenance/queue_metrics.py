@@ -80,7 +80,7 @@ class QueueMetricsReporter:
             await session.save_oldest_open()
             self._sample_due = started + SAMPLE_INTERVAL_SECONDS
         while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
-            pass
+            pass  # After a full batch, there may be more.
         self._has_totals = await self._totals.save(session) > 0
         return Round()
 

@@ -40,13 +40,14 @@ def finding_owner(handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -
         def call(caller: Client) -> Awaitable[R]:
             return handler(**{**arguments, "client": caller})
 
-        in_path = next((argument for argument in arguments.values() if isinstance(argument, UUID)), None)
-        resource = in_path or _id_in_fields(arguments.values())
+        id_in_path = next((argument for argument in arguments.values() if isinstance(argument, UUID)), None)
+        resource = id_in_path or _id_in_fields(arguments.values())
         if resource is None or _names_tenant(arguments.values()):
             return await call(client)
-        if takes_filter and in_path is None:
-            return await call(await client_in_owner(client, resource) or client)
-        return await call_in_owner(client, resource, call, is_list=in_path is None)
+        if takes_filter and id_in_path is None:
+            owner = await client_in_owner(client, resource)
+            return await call(owner or client)
+        return await call_in_owner(client, resource, call, is_list=id_in_path is None)
 
     return handle
 
@@ -54,7 +55,10 @@ def finding_owner(handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -
 async def call_in_owner(
     client: Client, resource: UUID, call: Callable[[Client], Awaitable[R]], *, is_list: bool = False
 ) -> R:
-    """Run `call`. If it is rejected, or `is_list` and it lists nothing, run it in the customer that owns `resource`."""
+    """Run `call` in the client's tenant. If it is rejected, run it again in the customer that owns `resource`.
+
+    With `is_list`, an empty list also leads to the second run.
+    """
     if not client.looks_in_customers:
         return await call(client)
     try:

@@ -13,6 +13,7 @@ _MAX_WARNINGS = 5
 """Proxies limit the size of a response's headers."""
 
 WITH_WARNINGS = {"headers": {_HEADER: {"description": _HELP, "schema": {"type": "string"}}}}
+"""The OpenAPI description of the response's warning header."""
 
 
 def removed(warnings: Sequence[str], background: BackgroundTask | None = None) -> Response:

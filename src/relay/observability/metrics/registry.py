@@ -92,5 +92,6 @@ def expose_directory(layout: CellLayout, directory: Path, accept: str) -> tuple[
     """Render the combined metrics from all worker files in `directory`, and return the content type and body."""
     # Read the endpoint names before the values, so that every listed endpoint has a value.
     labels = ConsumerLabels(layout.consumers, directory)
+    # If no worker has a file, report zeros. Each value is an 8-byte float.
     workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]
     return exposition.render(exposition.InstanceCollector(layout, workers, list(labels.indexes)), accept)

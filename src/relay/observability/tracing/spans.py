@@ -58,7 +58,7 @@ class TracingListener:
         self._clock = clock
         self._changed = threading.Condition()
         self._queue: deque[SpanData] = deque()
-        self._queued = 0
+        self._queued = 0  # The number of attempts and requests that are in the queue or are being exported.
         self._closed = False
         self._exporter: SpanExporter | None = None
         self._thread = threading.Thread(target=self._run, name="spans", daemon=True)

@@ -69,7 +69,7 @@ _TOO_LARGE = _Cause(Reason.UNKNOWN, "The payload is over 1 MiB, so its filter wa
 
 @query(portal=True)
 async def list_excluded_endpoints(ctx: Context, receipt_id: UUID, endpoint: str | None = None) -> ExcludedEndpointList:
-    """Explain the nearest misses, or only the endpoint with the name or ID `endpoint`."""
+    """List the endpoints that did not get the event, and why. `endpoint` selects a single one by its name or ID."""
     receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
     if receipt is None:
         raise not_found("receipt")
@@ -95,7 +95,7 @@ async def list_excluded_endpoints(ctx: Context, receipt_id: UUID, endpoint: str 
 
 
 async def _read_content(ctx: Context, receipt: ReceiptView) -> FilterInput | None:
-    """Return the event, unless it is erased or large. A large payload would take the memory that ingest waits for."""
+    """Return the event, or None if it is erased or large. A large payload would compete with ingest for memory."""
     if receipt.payload_bytes > LARGE_BYTES:
         return None
     events, _ = await ctx.deps.store(StoredEvents).read(receipt.tenant, [receipt.id])
@@ -103,7 +103,7 @@ async def _read_content(ctx: Context, receipt: ReceiptView) -> FilterInput | Non
 
 
 def _find_cause(receipt: ReceiptView, endpoint: ExcludedEndpoint, content: FilterInput | None) -> _Cause:
-    """Prefer a recorded fact about the event's arrival to a conclusion from today's settings."""
+    """Return why the endpoint did not get the event. Facts recorded at its arrival override today's settings."""
     if receipt.is_test and endpoint.rule.source != receipt.source:
         return _TEST
     if is_notice(receipt.type, receipt.source):
@@ -112,15 +112,20 @@ def _find_cause(receipt: ReceiptView, endpoint: ExcludedEndpoint, content: Filte
     if endpoint.is_newer:
         return _Cause(Reason.CREATED_AFTER_EVENT, f"It was created after the event. {today.text}")
     assert receipt.evidence is not None, "a single receipt is read with its evidence"
-    for skipped in receipt.evidence.skipped:
+    for skipped in receipt.evidence.skipped:  # The endpoints that were disabled when the event arrived.
         if skipped.name == endpoint.rule.consumer and skipped.state != "removed":
             return _WAS_DISABLED
     return today
 
 
 def _cause_today(receipt: ReceiptView, endpoint: ExcludedEndpoint, content: FilterInput | None) -> _Cause:
-    """Apply each condition that can still be checked. `content` is None if the payload is unavailable."""
-    rule, unchecked = endpoint.rule, []
+    """Return why today's settings exclude the event. The result can also be a match, or an unknown cause.
+
+    `content` is None if the payload is unavailable. The filter cannot be checked then. The channels of an erased event
+    cannot be checked either.
+    """
+    rule = endpoint.rule
+    unchecked: list[_Cause] = []  # The causes that can be neither confirmed nor ruled out.
     if receipt.source == OPERATIONAL_SOURCE:  # Filters and channels do not apply to operational events.
         rule = replace(rule, filter=None, channels=None)
     if rule.channels and receipt.erased_at:

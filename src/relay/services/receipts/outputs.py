@@ -46,7 +46,8 @@ async def recompute(
     ctx: Context, delivery: DeliveryView, destination: Destination, claimed: ClaimedDelivery
 ) -> dict[ScriptRun, Recomputed]:
     """Repeat the latest runs that had an output. Omit those whose script or worker is unavailable."""
-    runs = [run for run in delivery.script_runs if run.sha256][-MAX_RECOMPUTED:]
+    runs_with_output = [run for run in delivery.script_runs if run.sha256]
+    runs = runs_with_output[-MAX_RECOMPUTED:]
     payload = await ctx.deps.receipts.payload(ctx.tenant, delivery.receipt_id) if runs else None
     if payload is None or payload.is_erased:
         return {}
@@ -88,11 +89,11 @@ async def _may_read(ctx: Context, delivery: DeliveryView, run: ScriptRun) -> boo
 def show_transformations(
     delivery: DeliveryView, attempts: Sequence[AttemptView], recomputed: Mapping[ScriptRun, Recomputed]
 ) -> list[AttemptTransformation | None]:
-    """Describe each attempt's run. An output appears only once, because it can be large."""
+    """Describe each attempt's run. Only a run's last attempt in the list has its output, which can be large."""
     runs = [run_of(delivery, attempt) for attempt in attempts]
-    latest = {run: index for index, run in enumerate(runs)}
+    last_index = {run: index for index, run in enumerate(runs)}
     return [
-        _show(run, recomputed.get(run), with_output=latest[run] == index) if run else None
+        _show(run, recomputed.get(run), with_output=last_index[run] == index) if run else None
         for index, run in enumerate(runs)
     ]
 

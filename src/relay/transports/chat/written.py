@@ -1,6 +1,7 @@
 """Recognize a script's output that is a message in the platform's own format.
 
-A message has some content and no field that the platform lacks. Any other output is data, and is shown like a payload.
+The platform is a chat service, such as Slack. An output is a message if it has some content, and if the platform knows
+all of its fields. Any other output is data, and is shown like a payload.
 """
 
 from __future__ import annotations
@@ -16,9 +17,12 @@ from relay.transports.chat.authorship import Authorship
 _MAX_LENGTH = 256 * 1024
 _MAX_PARTS = 10_000
 """An output with more characters, or more objects and arrays, fits in no platform's message."""
-_MAX_COMMAS = _MAX_LENGTH // 2
+_MAX_COMMAS = _MAX_LENGTH // 2  # Each list item takes at least two characters, including its comma.
 _LONGEST_TEXT = 41_000
-"""This exceeds the limit of every field, so text that is cut here is truncated again, with an ellipsis."""
+"""The length to which the strings of an oversized output are cut.
+
+It exceeds the limit of every field, so a string that was cut is later truncated again and gets an ellipsis.
+"""
 
 _SURROGATE = re.compile(r"[\ud800-\udfff]")
 
@@ -31,13 +35,16 @@ class MessageFields:
     lists: tuple[str, ...]
     """The fields that hold a list of formatted parts, with or without the text."""
     options: frozenset[str]
-    """The fields that are sent only if the script names them, so that an event cannot set them."""
+    """The fields that are sent only if the script's code or variables contain their name. An event cannot set them."""
     ignored: frozenset[str]
     """The fields that are never sent, because they select the recipient or cost money."""
     mentions: re.Pattern[str] | None = None
-    """The mentions in text, unless the platform has an option that disables them."""
+    """The pattern of a mention in text, or None if the platform has an option that disables mentions."""
     standalone: Mapping[str, Callable[[object], bool]] = field(default_factory=dict)
-    """The options that need no other content, each with a test that tells its value from data of the same name."""
+    """The options that count as content by themselves, such as a poll.
+
+    Each has a function that returns whether a value really is that option, and not data that has the same name.
+    """
 
 
 class ScriptMessage(NamedTuple):
@@ -73,23 +80,24 @@ def read_message(
     output = _parse_within_limits(body)
     if isinstance(output, str) and is_changed:
         output = {fields.text: output}
-    types: Mapping[str, type] = {fields.text: str, **dict.fromkeys(fields.lists, list)}
-    if not isinstance(output, dict) or not output.keys() <= {*types, *fields.options, *fields.ignored}:
+    content_types: Mapping[str, type] = {fields.text: str, **dict.fromkeys(fields.lists, list)}
+    known_fields = {*content_types, *fields.options, *fields.ignored}
+    if not isinstance(output, dict) or not output.keys() <= known_fields:
         return None
     output = {name: value for name, value in output.items() if value is not None}
-    content = [name for name in types if name in output]
-    if not all(isinstance(output[name], types[name]) for name in content):
+    content_fields = [name for name in content_types if name in output]
+    if not all(isinstance(output[name], content_types[name]) for name in content_fields):
         return None
     for name, is_content in fields.standalone.items():
         if authorship.names(name) and is_content(output.get(name)):
-            content.append(name)
-    if not any(output[name] for name in content):
+            content_fields.append(name)
+    if not any(output[name] for name in content_fields):
         return None
-    if not is_changed and not any(map(authorship.names, content)):
+    if not is_changed and not any(map(authorship.names, content_fields)):
         return None  # The payload only happens to look like a message.
     message, omitted = {}, []
     for name, value in output.items():
-        if name in types or (name in fields.options and authorship.names(name)):
+        if name in content_types or (name in fields.options and authorship.names(name)):
             message[name] = value
         else:
             omitted.append(name)

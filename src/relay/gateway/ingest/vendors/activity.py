@@ -1,4 +1,6 @@
-"""Store each vendor source's last event, duplicate and rejection and its event types, and count its rejections.
+"""Record each vendor source's activity.
+
+The activity is its last event, its last duplicate, its last rejection, its event types and a count of its rejections.
 
 A request only replaces a value in memory. A background task writes the values of all sources in one statement, at most
 once per interval, and keeps each until it has been written.
@@ -47,7 +49,7 @@ class ActivityRecorder:
         """Stop the background task, and write the remaining activity within `timeout` seconds."""
         if self._writing is not None:
             await cancel_and_wait(self._writing)
-        # A write skips locked sources, and the canceled one may still hold its locks.
+        # Retry, because a write skips locked sources, and the canceled write may still hold its locks.
         deadline = self._runtime.monotonic() + timeout
         while self._unwritten and await self._write(max(0.0, deadline - self._runtime.monotonic())):
             if self._unwritten:

@@ -110,41 +110,52 @@ async def preview_request(
     given: ScriptInput,
     output: Transformed,
 ) -> RequestPreview | None:
-    """Return the masked request, or None if the endpoint's secrets are unreadable.
+    """Build the request for a script's output, with its credentials masked.
 
-    `config` is the endpoint as the caller may see it.
+    Return None if the endpoint's secrets are unreadable. `config` is the endpoint as the caller may see it, and `given`
+    is the script's input.
     """
     destination = (await ctx.deps.destinations.read([claimed.endpoint_id])).get(claimed.endpoint_id)
     if not isinstance(destination, Destination):
         return None
-    visible = _mask_private(config.headers)
-    destination = mask_destination(destination, lambda name, _: visible.get(name, MASK))
+    visible_headers = _mask_private(config.headers)
+    destination = mask_destination(destination, lambda name, _: visible_headers.get(name, MASK))
     prepared = prepare(destination, user_agent=f"Relay/{__version__}", timeout_seconds=0, platforms=ctx.deps.platforms)
-    mask = message_redactor(script, given).whole.redact_text
-    headers = {name: mask(value) for name, value in output.headers.items()}
+    redact = message_redactor(script, given).whole.redact_text  # It masks whole credentials, but not their fragments.
+    headers = {name: redact(value) for name, value in output.headers.items()}
     if has_secrets(script):  # A script can encode a secret, as for Basic authentication.
         headers = _mask_private(headers)
-    request = TransformedDestination(destination, prepared, script, replace(output, headers=headers)).request(
+    transformed = TransformedDestination(destination, prepared, script, replace(output, headers=headers))
+    request = transformed.request(
         claimed._replace(endpoint_revision=destination.revision),
         timestamp=int(ctx.deps.runtime.now().timestamp()),
         entropy=b"1" * TRACE_ENTROPY_BYTES,  # Any value works, because `traceparent` is not shown.
     )
-    # A `Message` goes to a queue or bucket. `output.message` is a chat message that the script built.
-    display_url = prepared.display_url if isinstance(request, Message) or not output.message else request.display_url
-    url = mask(output.url) if given.is_http else display_url
-    # In the body, mask only the variables and the parts of the URL that look like credentials.
-    secrets = [value for name, value in script.variables.items() if is_credential(name, value)]
     if given.is_http:
-        without_tokens = mask_tokens(given.url)
-        secrets += [credential for credential in url_credentials(given.url) if credential not in without_tokens]
-    in_body = Redactor(find_credentials(with_encodings(secrets)))
+        url = redact(output.url)
+    elif not isinstance(request, Message) and output.message:
+        # A `Message` goes to a queue or bucket. `output.message` is a chat message that the script built.
+        url = request.display_url
+    else:
+        url = prepared.display_url
+    body_redactor = _body_redactor(script, given)
     return RequestPreview(
         method=PUBLISH if isinstance(request, Message) else output.method,
         url=mask_tokens(url) if code_has_secret(script.code) else url,
         headers=shown_headers(request),
-        body=in_body.redact_text(request.body.decode(output.charset, "replace")),
+        body=body_redactor.redact_text(request.body.decode(output.charset, "replace")),
     )
 
 
+def _body_redactor(script: Script, given: ScriptInput) -> Redactor:
+    """Return a redactor for only those variables and parts of the URL that look like credentials."""
+    secrets = [value for name, value in script.variables.items() if is_credential(name, value)]
+    if given.is_http:
+        without_tokens = mask_tokens(given.url)
+        secrets += [credential for credential in url_credentials(given.url) if credential not in without_tokens]
+    return Redactor(find_credentials(with_encodings(secrets)))
+
+
 def _mask_private(headers: Mapping[str, str]) -> dict[str, str]:
+    """Mask the header values that look like credentials, except in the headers that are always public."""
     return {**headers, **mask_headers(dict(private_headers(headers.items())))}
