@@ -4,8 +4,9 @@ A receiver that has run out of capacity queues requests, which delays even its f
 slow or uneven, but does not get slower with more requests. Responses are therefore examined in small samples:
 
 - The baseline is the lowest mean response time of any sample.
-- The receiver is congested if a whole sample took over twice the baseline, or a second more. The limit then halves
-  with each round of responses. Otherwise it doubles, for as long as it delays deliveries.
+- The receiver is congested if even a sample's fastest response took over twice the baseline, or a second more than it.
+- While it is congested, the limit halves with each round of responses. A round is as many responses as the limit.
+  Otherwise, the limit doubles with each round, as long as all concurrency slots are in use.
 - If the receiver stays slow at the lowest limit, load is not the cause, and it gets a new baseline.
 
 A healthy receiver also fails now and then. Such errors draw on a small budget that responses refill, and do not count
@@ -44,7 +45,7 @@ OVERLOAD_STATUSES = frozenset({503, 504})
 
 
 def may_be_occasional(reason: OutcomeReason, status_code: int | None) -> bool:
-    """Return whether a healthy receiver can fail in this way, unlike with a timeout, no connection or overload."""
+    """Return whether a healthy receiver can fail in this way. A timeout, no connection or overload is not healthy."""
     return reason in (OutcomeReason.SERVER_ERROR, OutcomeReason.BROKEN_OFF) and status_code not in OVERLOAD_STATUSES
 
 

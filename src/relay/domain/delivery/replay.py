@@ -54,7 +54,7 @@ class ReplaySpec:
     types: tuple[str, ...] | None = None
     dry_run: bool = False
     as_listed: bool = False
-    """Whether to resend every failed delivery, even if the endpoint no longer subscribes to its event."""
+    """Whether to resend every delivery that users see as failed, even if the endpoint no longer wants its event."""
 
     def includes(self, event_type: str) -> bool:
         # A test event was meant for one endpoint only.
@@ -71,9 +71,14 @@ class ReplaySpec:
 class Replay:
     """A replay job. It first lists the period's events, and then examines each to decide whether to send it.
 
-    The period's receipts run from `first_receipt` to `last_receipt`, which are None if it has no events. `reached` is
-    the last receipt that was examined, and `listed` is the last one on the list. `total` is the number of events,
-    examined or listed. `count` is the number of deliveries that the replay has queued.
+    Attributes:
+        first_receipt: The period's first receipt. Like `last_receipt`, it is None if the period has no events.
+        reached: The last receipt that was examined.
+        count: The number of deliveries that the replay has queued.
+        listed: The last receipt on the list.
+        total: The number of events that were already examined or are on the list.
+        expired: The number of events that were not sent because their payloads are gone.
+        maybe_outdated: The number that were not sent because a `latest_only` endpoint may have a later event.
     """
 
     id: UUID
@@ -91,13 +96,12 @@ class Replay:
     listed: UUID | None = None
     total: int | None = None
     last_error: str | None = None
-    # Events that were not sent because their payloads are gone, or a `latest_only` endpoint may have a later one.
     expired: int = 0
     maybe_outdated: int = 0
 
     @property
     def progress(self) -> float:
-        """The examined share of the events, or of their period if there is no list, from 0 to 1."""
+        """The fraction of the events that were examined. Without a `total`, it is estimated from their times."""
         if self.status is ReplayStatus.DONE:
             return 1.0
         if self.total:
@@ -105,4 +109,5 @@ class Replay:
         if self.first_receipt is None or self.last_receipt is None or self.reached is None:
             return 0.0
         start = ids.unix_ms(self.first_receipt)
-        return (ids.unix_ms(self.reached) - start) / (ids.unix_ms(self.last_receipt) - start + 1)
+        period_ms = ids.unix_ms(self.last_receipt) - start + 1  # It includes both ends, so it is never zero.
+        return (ids.unix_ms(self.reached) - start) / period_ms

@@ -15,7 +15,7 @@ TRACE_ENTROPY_BYTES = 24
 """Random bytes needed per span: 16 for a new trace ID and 8 for the span's own ID."""
 
 # version-traceid-parentid-flags, and any fields that a later version adds.
-_FIELD = re.compile(r"([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?", re.DOTALL)
+_TRACEPARENT = re.compile(r"([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?", re.DOTALL)
 _SAMPLED = 0b01
 _SAMPLED_AND_RANDOM = 0b11
 _RANDOM = 0b10
@@ -42,7 +42,7 @@ def parse_traceparent(text: str) -> TraceParent | None:
 
     For versions above 00, only the first 55 characters are read, as the W3C standard requires.
     """
-    match = _FIELD.fullmatch(text)
+    match = _TRACEPARENT.fullmatch(text)
     if match is None:
         return None
     version, trace_id, parent_id, flags, rest = match.groups()
@@ -65,6 +65,7 @@ def child_context(parent: TraceParent | None, entropy: bytes, *, roots_sampled: 
 def next_traceparent(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> str:
     """Return the `traceparent` header for `child_context`."""
     if parent is None:
+        # This equals the last line's result, without building a `TraceParent`.
         return f"00-{entropy[:16].hex()}-{entropy[16:24].hex()}-{'03' if roots_sampled else '02'}"
     return str(child_context(parent, entropy, roots_sampled=roots_sampled))
 

@@ -44,7 +44,7 @@ def has_label(error: str) -> bool:
 def error_label(error: str, default: str = OUR_ERROR) -> str:
     """Return a few words for an `ErrorClass` or an endpoint's `last_error`.
 
-    An internal error gets the `default`. An unknown code is returned unchanged.
+    A known code without a label is an internal error, and gets the `default`. An unknown code is returned unchanged.
     """
     if not (has_label(error) or ErrorClass(error).is_known or DeadReason(error).is_known):
         return error

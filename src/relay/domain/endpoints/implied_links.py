@@ -73,10 +73,16 @@ def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) ->
 def with_stored_link(
     config: EndpointConfig, secret: Secret, vendors: Vendors, webhooks: Collection[str]
 ) -> EndpointConfig:
-    """Link an endpoint that an earlier release stored. If it serves several sources, a filter limits it to them."""
-    handled, filtered = handled_sources(config, secret, vendors), filtered_source(config)
-    filters_on_vendor = filtered in vendors or filtered == _followed_source(config, vendors, webhooks)
-    if source := _choose(config, handled) or (filtered if filters_on_vendor else None):
+    """Link an endpoint that an earlier release stored.
+
+    A handler of several sources that names none of them cannot be linked. If it could also get events from API keys,
+    it gets a filter that limits it to those sources.
+    """
+    handled = handled_sources(config, secret, vendors)
+    filtered = filtered_source(config)
+    filters_on_vendor = filtered in vendors or filtered == _metadata_source(config, vendors, webhooks)
+    source_from_filter = filtered if filters_on_vendor else None
+    if source := _choose_source(config, handled) or source_from_filter:
         return _with_link(config, source, secret, vendors, webhooks)
     if not handled or not gets_api_events(config):
         return config
@@ -92,22 +98,25 @@ def with_requested_link(
 ) -> EndpointConfig:
     """Link an endpoint in a request. `secret` is None if the request leaves it to Relay.
 
-    A request can set `source`, so it needs more evidence. A filter counts only with the source's name or metadata,
-    as 0.4.0 generated it.
+    A request could have set `source` itself, so this needs more evidence than `with_stored_link`. A filter on a source
+    counts only if 0.4.0 could have generated the endpoint: the endpoint's name or metadata names that source.
     """
     with_same_secret = [
         name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])
     ]
     filtered = filtered_source(config)
     is_named_after_source = filtered == config.name and filtered in vendors
-    is_generated = is_named_after_source or filtered == _followed_source(config, vendors, webhooks)
-    source = config.source or _choose(config, with_same_secret) or (filtered if is_generated else None)
+    is_generated = is_named_after_source or filtered == _metadata_source(config, vendors, webhooks)
+    source_from_filter = filtered if is_generated else None
+    source = config.source or _choose_source(config, with_same_secret) or source_from_filter
     return _with_link(config, source, secret, vendors, webhooks) if source else config
 
 
 def gets_api_events(config: EndpointConfig) -> bool:
     """Return whether the endpoint can get an event from an arbitrary API key."""
-    return config.source is None and can_match_source(config.filter, config.event_types, "key:any", "", None)
+    return config.source is None and can_match_source(
+        config.filter, config.event_types, source="key:any", type_start="", solver=None
+    )
 
 
 def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
@@ -128,12 +137,13 @@ def _signs_like(config: EndpointConfig, vendor: VendorSecret) -> bool:
 
 
 def _gets_events_of(config: EndpointConfig, vendor: VendorSecret) -> bool:
-    pattern = config.filter or {"metadata": {"source": vendor.name}}  # Without a filter, the types are not compared.
-    start = f"{vendor.type_prefix or vendor.provider}."
-    return not config.channels and can_match_source(pattern, config.event_types, vendor.name, start, None)
+    # `can_match_source` ignores the event types if there is no filter, so supply one that this source always passes.
+    pattern = config.filter or {"metadata": {"source": vendor.name}}
+    type_start = f"{vendor.type_prefix or vendor.provider}."
+    return not config.channels and can_match_source(pattern, config.event_types, vendor.name, type_start, solver=None)
 
 
-def _choose(config: EndpointConfig, held: list[str]) -> str | None:
+def _choose_source(config: EndpointConfig, held: list[str]) -> str | None:
     """Return the only source that has the endpoint's secret. Of several, return the one that the endpoint names."""
     if len(held) == 1:
         return held[0]
@@ -143,14 +153,23 @@ def _choose(config: EndpointConfig, held: list[str]) -> str | None:
 def _with_link(
     config: EndpointConfig, source: str, secret: Secret | None, vendors: Vendors, webhooks: Collection[str]
 ) -> EndpointConfig:
+    """Set `source`. Also set `sign_as_vendor` if the metadata names that source.
+
+    An endpoint with its own secret or signature format keeps signing with those instead.
+    """
     vendor = vendors.get(source)
     has_own_secret = vendor is not None and vendor.secret is not None and secret not in (None, vendor.secret)
-    signs = source == _followed_source(config, vendors, webhooks) and not has_own_secret and not has_format(config)
-    return replace(config, source=source, sign_as_vendor=signs)
+    is_in_metadata = source == _metadata_source(config, vendors, webhooks)
+    sign_as_vendor = is_in_metadata and not has_own_secret and not has_format(config)
+    return replace(config, source=source, sign_as_vendor=sign_as_vendor)
 
 
-def _followed_source(config: EndpointConfig, vendors: Vendors, webhooks: Collection[str]) -> str | None:
-    """Return the source whose secret 0.4.0 shares with the endpoint, unless a portal user controls its requests."""
+def _metadata_source(config: EndpointConfig, vendors: Vendors, webhooks: Collection[str]) -> str | None:
+    """Return the source that `relay.secret_from` names, whose secret 0.4.0 shares with the endpoint.
+
+    Return None if the endpoint cannot sign like that vendor, or if a restricted customer, such as a portal user,
+    chose its URL or its script.
+    """
     name = config.metadata.get(SECRET_SOURCE)
     is_trusted = not config.public_only and "transformation" not in config.portal_fields
     can_sign = config.transport in webhooks and has_vendor_profile(config, vendors.get(name or ""))

@@ -27,7 +27,7 @@ _UNIQUE = "\0"
 """No filter contains this text, and it sorts before every other character."""
 
 _LAST_CHARACTER = "\U0010ffff"
-_CHARACTERS_PER_STEP = 16
+_CHARACTERS_PER_STEP = 16  # Compiling a pattern costs one more step of the work limit for this many characters.
 # From here on, floats cannot represent every integer.
 _MAX_FRACTIONAL = 2**53
 
@@ -109,7 +109,8 @@ class Solver:
             return any(self._can_be_text(alternative, shape) for alternative in self._alternatives(conditions))
         if isinstance(shape, Record):
             return any(self._can_be_object(alternative, shape) for alternative in self._alternatives(conditions))
-        return self._any_meets([MISSING], conditions) or (shape is not None and self._can_be_present(conditions))
+        can_be_missing = self._any_meets([MISSING], conditions)
+        return can_be_missing or (shape is not None and self._can_be_present(conditions))
 
     def _can_be_present(self, conditions: Conditions) -> bool:
         for_arrays = self._alternatives(conditions, for_array=True)
@@ -125,7 +126,10 @@ class Solver:
         )
 
     def _can_be_time(self, conditions: Conditions) -> bool:
-        """Return whether conditions compare instants, and some instant meets those. Its spelling is not checked."""
+        """Return whether some conditions compare times, and some time meets them.
+
+        The other conditions, which test how the time is spelled, are not checked.
+        """
         on_times = [condition for condition in conditions if condition.compares_times]
         if not on_times:
             return False
@@ -134,6 +138,10 @@ class Solver:
         return self._any_meets(_times_to_try(texts), on_instant)
 
     def _can_be_text(self, conditions: Conditions, shape: Text) -> bool:
+        """Return whether a string might meet the simple conditions.
+
+        Sort order, suffixes and substrings are checked separately, so some conflicts between them are not found.
+        """
         if self._can_be_time(conditions):
             return True
         texts = [operand for operand in _all_operands(conditions) if isinstance(operand, str)]
@@ -178,6 +186,7 @@ class Solver:
                 by_field.setdefault(aliases.get(name, name), []).append(Condition(member, condition.holds))
             else:
                 on_object.append(condition)
+        # This object stands for all those that equal no operand.
         if not self._any_meets([{_UNIQUE: None}], on_object):
             return False
         for name, on_field in by_field.items():
@@ -187,9 +196,11 @@ class Solver:
         return True
 
     def _can_be_array(self, conditions: Conditions) -> bool:
+        """Return whether an array might meet the simple conditions."""
         if exact := _exact_values(conditions, list):
             return self._any_meets(exact, conditions)
-        # An item is directly in the array. A leaf can also be in a nested array.
+        # Sort the conditions by their target: the whole array, an item (a direct element), or a leaf (a value that is
+        # not an array, at any depth of nested arrays).
         on_array, on_items, on_leaves = [], [], []
         for condition in conditions:
             if condition.is_containment:
@@ -222,6 +233,7 @@ class Solver:
 
     def _alternatives(self, conditions: Conditions, *, for_array: bool = False) -> Iterator[Conditions]:
         """Yield lists of simple conditions. A present value meets `conditions` if it meets all in any one list."""
+        # Each entry is an unfinished alternative: its simple conditions, and those that may still need splitting.
         stack: list[tuple[Conditions, Conditions]] = [((), conditions)]
         while stack:
             self._work.spend(1)
@@ -237,8 +249,9 @@ class Solver:
 def _split(condition: Condition, *, for_array: bool) -> list[Conditions]:
     """Break a condition into the alternative lists of smaller conditions that meet it. Return [] if it is simple."""
     pattern, holds = condition
-    is_conjunction, parts = True, _members(pattern, for_array=for_array)
-    if len(parts) < 2:
+    parts = _members(pattern, for_array=for_array)
+    is_conjunction = True
+    if len(parts) < 2:  # It may still be a logical operator, whose operands are then the parts.
         # A pattern with field names applies to a single element of an array, so it cannot be split further.
         splittable = None if for_array and names_fields(pattern) else pattern
         match splittable:
@@ -299,7 +312,7 @@ def _has_shape(value: object, shape: Shape) -> bool:
 
 
 def _numbers_to_try(conditions: Conditions) -> Iterator[float]:
-    """Yield the lowest number, and each numeric operand with the next higher number."""
+    """Yield the lowest number, each numeric operand, and the next number after each operand."""
     yield -math.inf
     for operand in _all_operands(conditions):
         if type(operand) in (int, float):  # `isinstance` would include booleans.
@@ -308,14 +321,18 @@ def _numbers_to_try(conditions: Conditions) -> Iterator[float]:
 
 
 def _times_to_try(texts: Iterable[str]) -> Iterator[str]:
-    """Yield the earliest time, and each time with the next later one."""
+    """Yield the earliest time, each given time, and the next time after each."""
     yield EARLIEST_TIME
     for text in texts:
         yield from (text, just_after(text))
 
 
 def _range_starts(texts: Iterable[str]) -> Iterator[str]:
-    """Yield the lowest string, and each text with the next higher string and the next that does not start with it."""
+    """Yield the strings at which a comparison or a prefix test can change its result.
+
+    They are the empty string, each text, the next string after it, and the next one that does not start with it.
+    For `ab`, that last one is `ac`.
+    """
     yield ""
     for text in texts:
         yield from (text, text + _UNIQUE)

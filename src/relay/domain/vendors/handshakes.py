@@ -26,13 +26,13 @@ Handshake = Callable[[VendorRequest, str], Reply | Rejection | None]
 
 MAX_CHALLENGE_BYTES = 1_024
 _MAX_CHALLENGE_BODY_BYTES = 8 * MAX_CHALLENGE_BYTES
-_HEADER_VALUE = re.compile(rb"[!-~]+(?: +[!-~]+)*")
+_HEADER_VALUE = re.compile(rb"[!-~]+(?: +[!-~]+)*")  # Printable ASCII, without a space at either end.
 _NO_SNIFFING = ("x-content-type-options", "nosniff")
 
 
 @dataclass(frozen=True, slots=True)
 class Challenge:
-    """Where a request holds a challenge, and the JSON field or the header that echoes it. The default is plain text."""
+    """The place of a challenge in a request, and how to echo it: in `json_field`, in `header`, or as plain text."""
 
     place: Place
     json_field: str = ""
@@ -89,6 +89,7 @@ def slack_url_verification(request: VendorRequest, _secret: str) -> Reply | Reje
 
 def slack_certificate_check(request: VendorRequest, _secret: str) -> Reply | None:
     """Acknowledge the unsigned form with which Slack checks the certificate of a slash command's URL."""
+    # The test for quotes keeps a JSON event that contains this text from being taken for the form.
     is_short_form = len(request.body) <= MAX_CHALLENGE_BYTES and b'"' not in request.body
     return Reply() if is_short_form and b"ssl_check=1" in request.body.split(b"&") else None
 
@@ -99,7 +100,10 @@ def twitch_callback_verification(request: VendorRequest, _secret: str) -> Reply 
 
 
 def x_challenge(request: VendorRequest, secret: str) -> Reply | Rejection | None:
-    """Sign the token of X's challenge. It must match `X_CHALLENGE`, because Relay accepts no event with such a body."""
+    """Sign the token in a challenge from X (Twitter).
+
+    The token must match `X_CHALLENGE`. Relay accepts no event with such a body, so the signature cannot forge one.
+    """
     if request.method != "GET":
         return None
     token = request.query().get(b"crc_token")
@@ -125,7 +129,7 @@ def zoom_url_validation(request: VendorRequest, secret: str) -> Reply | Rejectio
 
 
 def standard_challenge(request: VendorRequest, secret: str) -> Reply | Rejection | None:
-    """Sign the challenge with a derived key, which signs no events."""
+    """Sign a Standard Webhooks challenge. The key is derived from the secret, and signs no events."""
     challenge = request.header("webhook-challenge")
     if not challenge:
         return None
@@ -133,16 +137,21 @@ def standard_challenge(request: VendorRequest, secret: str) -> Reply | Rejection
     if not key:
         # A public key cannot sign a response.
         return Rejection.HANDSHAKE_INVALID if secret else Rejection.SECRET_MISSING
-    digest = hmac.digest(hmac.digest(key, b"wev-v1", "sha256"), challenge, "sha256")
+    derived_key = hmac.digest(key, b"wev-v1", "sha256")
+    digest = hmac.digest(derived_key, challenge, "sha256")
     return Reply(headers=(("webhook-challenge-response", f"v1,{b64encode(digest).decode()}"),))
 
 
 def _has_only(body: bytes, path: tuple[str, ...]) -> bool:
-    """Return whether a JSON body or a form has a single value, as deep as `path`."""
+    """Return whether the body has room for nothing but a value at `path`.
+
+    JSON must have exactly one member at each level of the path, under any name. A form must have only that field.
+    """
     try:
         value = json.loads(body)
     except (ValueError, RecursionError):
-        return [(name.decode(errors="replace"),) for name, _ in parse_form(body) or ()] == [path]
+        form_paths = [(name.decode(errors="replace"),) for name, _ in parse_form(body) or ()]
+        return form_paths == [path]
     for _ in path:
         if not isinstance(value, dict | list) or len(value) != 1:
             return False

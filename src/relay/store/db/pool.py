@@ -3,8 +3,8 @@
 Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query. A
 connection that is kept instead is called a spare.
 
-When all connections are in use, tenants take turns at them. One tenant may use all connections but one, because its own
-queries can all wait for the same lock.
+When all connections are in use, tenants take turns at them. Except in a tiny pool, a tenant must leave one connection
+for the others, because all of its own queries could be waiting for the same lock.
 """
 
 from __future__ import annotations
@@ -66,8 +66,10 @@ class ConnectionPool:
         return {connection.get_server_pid() for connection in self._borrowed if not is_closed(connection)}
 
     async def borrow(self) -> PoolConnectionProxy:
+        """Wait until the tenant is within its share and has its turn, and then return a connection."""
+        tenant = _tenant.get()
         share = None
-        if (tenant := _tenant.get()) and self._size >= MIN_SIZE_TO_RESERVE:
+        if tenant and self._size >= MIN_SIZE_TO_RESERVE:
             share = self._shares.get(tenant) or self._shares.setdefault(tenant, asyncio.Semaphore(self._size - 1))
         self._callers += 1
         try:
@@ -100,6 +102,7 @@ class ConnectionPool:
             self._queued -= 1
 
     async def _take(self) -> PoolConnectionProxy:
+        """Return a spare if it is still open, or else a connection from asyncpg."""
         spare = self._spares.pop() if self._spares else None
         if spare is not None and not is_closed(spare):
             return spare
@@ -117,7 +120,9 @@ class ConnectionPool:
         if share := self._borrowed.pop(connection, None):
             share.release()
         self._freed.set()
-        is_wanted = len(self._spares) < max(1, self._callers - self._acquiring) and not self._is_closing
+        # Callers that already wait for asyncpg cannot take a spare.
+        max_spares = max(1, self._callers - self._acquiring)
+        is_wanted = len(self._spares) < max_spares and not self._is_closing
         is_usable = not is_closed(connection) and not connection.is_in_transaction()
         if is_wanted and is_usable and self._reuses < MAX_REUSES:
             self._spares.append(connection)
@@ -127,7 +132,8 @@ class ConnectionPool:
 
     async def close(self, timeout: float) -> None:
         """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
-        spares, self._spares, self._is_closing = self._spares, [], True
+        self._is_closing = True
+        spares, self._spares = self._spares, []
         try:
             async with asyncio.timeout(timeout):
                 for spare in spares:

@@ -49,7 +49,7 @@ def track_timelines(*, quorum: bool = True) -> Iterator[set[int]]:
 
 @contextmanager
 def untracked() -> Iterator[None]:
-    """Save the round trip that records the timeline, in a block that only reads the input of a later write."""
+    """Suspend tracking in a block that only reads, such as the input of a later write. That saves a round trip."""
     token = _TRACKER.set(None)
     try:
         yield
@@ -64,7 +64,11 @@ def is_tracking_timelines() -> bool:
 async def record_timeline(
     connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection, *, pooled: bool = False
 ) -> None:
-    """Record the connection's timeline if tracking is active. Only a `pooled` one can move to another server."""
+    """Record the connection's timeline if tracking is active.
+
+    A direct connection never changes servers, so it is not asked twice in a row. `pooled` means that the connection
+    goes through a pooler such as PgBouncer, which can send each transaction to another server.
+    """
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open and (pooled or connection is not tracker.last_session):
         timeline = await on(connection).fetch_value(tracker.statement)

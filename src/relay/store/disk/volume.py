@@ -25,7 +25,10 @@ _MIN_CHANGE = 8 * MIB
 
 _MIN_TOTAL = 16 * MIB
 _UNLIMITED = 1 << 50
-"""The assumed size of a file system that reports less than any database takes, as some FUSE mounts do."""
+"""The assumed size of a file system that reports less than `_MIN_TOTAL`, as some FUSE mounts do.
+
+No database fits in that, so the report must be wrong.
+"""
 
 
 class Volume:
@@ -43,26 +46,28 @@ class Volume:
         clusters = self.clusters()
         self._servers = max(len(clusters), 1)
         # An operator may have moved the only data directory to a larger disk, with a symlink or a mount.
-        self._measured = clusters[0] if len(clusters) == 1 else directory
-        self._tables = (clusters[0] if clusters else directory / "r1") / "base"
-        self._data: int | None = None  # The size of one server's tables.
-        self._free_then = -math.inf  # The free space when `_data` was measured.
+        self._measured_path = clusters[0] if len(clusters) == 1 else directory
+        self._tables_directory = (clusters[0] if clusters else directory / "r1") / "base"
+        self._table_bytes: int | None = None  # The size of one server's tables.
+        self._free_when_sized = -math.inf  # The free space when `_table_bytes` was measured.
 
     def clusters(self) -> list[Path]:
         """Return the servers' data directories, which are named `r1`, `r2` and so on."""
         return sorted(self.directory.glob("r[1-9]"))
 
     def measure(self) -> DiskSpace:
-        total, _, free = self._usage(self._measured)
+        """Return the volume's space. The reserve file counts as free, because the database can have it back."""
+        total, _, free = self._usage(self._measured_path)
         if total < _MIN_TOTAL:
             return DiskSpace(_UNLIMITED, _UNLIMITED, self._servers)
         free += file_size(self._reserve_file)
-        if abs(free - self._free_then) > max(free // 16, _MIN_CHANGE):
-            self._data, self._free_then = _data_bytes(self._tables), free
-        return DiskSpace(total, free, self._servers, self.pending_deliveries, self._data)
+        if abs(free - self._free_when_sized) > max(free // 16, _MIN_CHANGE):
+            self._table_bytes = _data_bytes(self._tables_directory)
+            self._free_when_sized = free
+        return DiskSpace(total, free, self._servers, self.pending_deliveries, self._table_bytes)
 
     def release_reserve_if_needed(self) -> None:
-        """Delete the reserve file if the rest of the volume is nearly used up."""
+        """Delete the reserve file if the free space, which includes it, is under twice the file's full size."""
         space = self.measure()
         if space.free < 2 * space.reserve_file:
             self._reserve_file.unlink(missing_ok=True)
@@ -102,7 +107,7 @@ def _data_bytes(base: Path) -> int | None:
 
 
 def file_size(path: Path) -> int:
-    """Return 0 if the file does not exist."""
+    """Return the file's size, or 0 if it does not exist."""
     try:
         return path.lstat().st_size
     except FileNotFoundError:

@@ -1,4 +1,4 @@
-"""Read today's settings of the endpoints that have no delivery of an event."""
+"""Read the current settings of the endpoints that have no delivery of an event."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from relay.store.journal.routing_rules import read_rule
 
 
 class ExcludedEndpoint(NamedTuple):
-    """An endpoint's current rule.
+    """An endpoint that has no delivery of an event.
 
     Attributes:
+        rule: Its current subscription: the event types, filter, channels and source.
         is_skipping: Whether it is disabled, and skips events meanwhile.
         is_newer: Whether it was created after the event.
         is_changed: Whether its settings or state changed after the event.
@@ -35,9 +36,9 @@ class ExcludedEndpoints:
     async def of(
         self, receipt: ReceiptView, *, name: str | None, endpoint_id: UUID | None, limit: int
     ) -> tuple[list[ExcludedEndpoint], int]:
-        """Return the endpoints that came closest to matching, and the number of all that did not get the event.
+        """Return up to `limit` endpoints that did not get the event, nearest misses first, and their total number.
 
-        With `name`, return only the endpoint with that name or ID.
+        If `name` is given, return only the endpoint that has that name, or whose ID is `endpoint_id`.
         """
         rows = await self._database.fetch(
             "excluded_endpoints",

@@ -20,7 +20,7 @@ from relay.store.erasure.expiry import overdue_payload_days
 STEP_TIMEOUT_SECONDS = 30.0
 STEP_ROWS = 1000
 STEP_BYTES = 8 * 1024 * 1024
-"""A pruning step ends with the event that reaches either `STEP_ROWS` deliveries or this many stored bytes."""
+"""A pruning step stops after the event that brings it to `STEP_ROWS` deliveries or to this many stored bytes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,8 +76,8 @@ class RetentionBacklog:
     """The number of days of expired data that have not been deleted yet.
 
     `attempts` counts the days with expired attempts, and `events` counts the days with expired events. `unswept` counts
-    the days whose events were deleted but whose receipts and deliveries remain. `payloads` is how far payload
-    expiry is behind.
+    the days whose events were deleted but whose receipts and deliveries remain. `payloads` is the number of days
+    by which payload expiry is behind.
     """
 
     attempts: int
@@ -174,8 +174,9 @@ class Retention:
             assert row is not None, "expected one row, got none"
             result = PruneResult(row["result"])
             if result is PruneResult.UNFINISHED and (disk := self._database.disk) is not None:
-                needed = await on(connection).fetch_value("bytes_to_copy", day)
-                if needed and not disk.prepare_copy(needed):
+                # Pruning frees space by copying the remaining events to a new table. Skip that if the disk is too full.
+                needed_bytes = await on(connection).fetch_value("bytes_to_copy", day)
+                if needed_bytes and not disk.prepare_copy(needed_bytes):
                     await on(connection).execute("abandon_day_copy", day)
                     result = PruneResult.THINNED if row["gone"] else PruneResult.KEPT
         return PrunedDay(day, result, row["gone"], row["kept"])

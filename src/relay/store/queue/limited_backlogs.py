@@ -33,9 +33,9 @@ class LimitedBacklog(NamedTuple):
 async def refresh_limited_backlogs(
     connection: Connection, worker_slots: int, previous: Sequence[BacklogLimited]
 ) -> list[BacklogLimited]:
-    """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open.
+    """Measure the backlogs, and replace the stored notices. Readers ignore them once `connection` has closed.
 
-    `previous` is the result of the last call.
+    `worker_slots` is the number of concurrency slots of one dispatcher worker. `previous` is the last call's result.
     """
     rows = await on(connection).fetch(
         "measure_backlogs",
@@ -44,13 +44,14 @@ async def refresh_limited_backlogs(
         FAILURE_WINDOW_SECONDS,
         timeout=MEASUREMENT_TIMEOUT_SECONDS,
     )
-    shown = {notice.endpoint_id: notice for notice in previous}
-    revisions, notices = {}, []
+    previous_by_endpoint = {notice.endpoint_id: notice for notice in previous}
+    revisions = {}  # By endpoint. Readers ignore a notice once its endpoint has another revision.
+    notices = []
     for row in map(dict, rows):
-        # The columns that remain after these are the fields of `Backlog`.
+        # The columns that are not popped here are the fields of `Backlog`.
         revision = row.pop("revision")
-        workers = Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
-        last_notice = shown.get(ids.write(ids.ENDPOINT, row["endpoint"]))
+        workers = Workers(count=row.pop("workers"), slots=worker_slots, leased=row.pop("all_leased"))
+        last_notice = previous_by_endpoint.get(ids.write(ids.ENDPOINT, row["endpoint"]))
         if notice := find_bottleneck(Backlog(**row), workers, last_notice):
             revisions[row["endpoint"]] = revision
             notices.append(notice)
