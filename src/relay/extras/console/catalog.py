@@ -43,7 +43,7 @@ async def event_type_names(visit: PageVisit) -> list[str]:
 
 
 async def all_sources(visit: PageVisit, *selected: str | None) -> list[SourceShown]:
-    """Return the sources that a picker offers, by name. They include the `selected` ones."""
+    """Return the sources that a picker offers, sorted by name. They include the `selected` ones."""
     sources: list[SourceShown] = []
     cursor, base = None, base_url(visit.request.scope)
     for _ in range(MAX_PAGES):

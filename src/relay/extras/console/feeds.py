@@ -225,13 +225,16 @@ class Feeds:
                 snapshot = END
             elif snapshot is None:
                 continue
-            for event in [snapshot] if isinstance(snapshot, ServerSentEvent) else write(snapshot):
+            # The queue holds both results of `poll` and ready-made events, such as `DATABASE_DOWN`.
+            events = [snapshot] if isinstance(snapshot, ServerSentEvent) else write(snapshot)
+            for event in events:
                 yield event
                 if event == END:
                     return
 
 
 def ended_stream() -> StreamingResponse:
+    """Return a stream that sends only `END`."""
 
     async def lines() -> AsyncIterator[str]:
         yield END.encode()

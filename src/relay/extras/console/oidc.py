@@ -111,7 +111,7 @@ class _Discovery(msgspec.Struct):
     jwks_uri: str
     userinfo_endpoint: str | None = None
     token_endpoint_auth_methods_supported: tuple[str, ...] = ("client_secret_basic",)
-    access_token_issuer: object = None
+    access_token_issuer: object = None  # This field identifies Microsoft's AD FS.
 
     def __post_init__(self) -> None:
         for url in (self.authorization_endpoint, self.token_endpoint, self.jwks_uri, self.userinfo_endpoint):
@@ -122,7 +122,8 @@ class _Discovery(msgspec.Struct):
     def user_info_url(self) -> str | None:
         """The UserInfo endpoint, unless it is that of AD FS, which has no claim but `sub` and often returns 401."""
         url = self.userinfo_endpoint
-        return None if url and self.access_token_issuer and url.lower().endswith("/adfs/userinfo") else url
+        is_adfs = url and self.access_token_issuer and url.lower().endswith("/adfs/userinfo")
+        return None if is_adfs else url
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +163,7 @@ class IdentityProvider:
         self._runtime = runtime
         self._slots = asyncio.Semaphore(MAX_CONCURRENT_LOGINS)
         self._discovery: _Discovery | None = None
-        self._discover_at = 0.0  # When the cached discovery document expires.
+        self._discovery_expires_at = 0.0
         self._uses_basic: bool | None = None  # Whether to send the secret by HTTP Basic. None follows discovery.
 
     def admits(self, session: UserSession) -> bool:
@@ -193,7 +194,9 @@ class IdentityProvider:
             tokens = await self._redeem(client, discovery, login, code)
             keys = (await _fetch(client, "GET", discovery.jwks_uri)).require_fields()
             claims = self._verify(str(tokens["id_token"]), keys, login)
-            url, missing = discovery.user_info_url, missing_claim(roles, claims)
+            url = discovery.user_info_url
+            # If the ID token lacks a claim that could change the user's role, ask the provider's UserInfo endpoint.
+            missing = missing_claim(roles, claims)
             if url and missing:
                 try:
                     claims = add_user_info(roles, claims, await _user_info(client, url, tokens, claims))
@@ -203,6 +206,7 @@ class IdentityProvider:
         role = find_role(roles, claims)
         if role is None:
             raise LoginFailed(explain_no_role(roles, claims))
+        # If a claim was missing, UserInfo has already been asked.
         if url and not missing and readable_name(claims) is None:
             claims = await self._add_name(url, tokens, claims)
         return UserSession(self._options.issuer, str(claims["sub"]), display_name(claims), role)
@@ -239,7 +243,7 @@ class IdentityProvider:
             raise ProviderUnavailable(f"Relay cannot reach the identity provider: {error}") from None
 
     async def _discover(self, client: httpx.AsyncClient) -> _Discovery:
-        if self._discovery is not None and self._runtime.monotonic() < self._discover_at:
+        if self._discovery is not None and self._runtime.monotonic() < self._discovery_expires_at:
             return self._discovery
         issuer = self._options.issuer.rstrip("/")
         response = await _fetch(client, "GET", f"{issuer}/.well-known/openid-configuration")
@@ -249,11 +253,15 @@ class IdentityProvider:
             raise ProviderUnavailable(f"The identity provider's discovery document is invalid: {error}") from None
         if found.issuer.rstrip("/") != issuer:
             raise ProviderUnavailable(f"The provider's issuer is {found.issuer[:200]!r}. Correct RELAY_OIDC_ISSUER.")
-        self._discovery, self._discover_at = found, self._runtime.monotonic() + DISCOVERY_CACHE_SECONDS
+        self._discovery, self._discovery_expires_at = found, self._runtime.monotonic() + DISCOVERY_CACHE_SECONDS
         return found
 
     async def _redeem(self, client: httpx.AsyncClient, discovery: _Discovery, login: Login, code: str) -> Claims:
-        """Return the tokens. Discovery cannot tell how this client must authenticate, so try both ways."""
+        """Exchange the authorization code for tokens.
+
+        The client secret goes in HTTP Basic or in the form. Discovery does not say which one this client must use, so
+        try the other after a rejection, and remember it if it works.
+        """
         uses_basic = self._uses_basic
         if uses_basic is None:
             uses_basic = "client_secret_basic" in discovery.token_endpoint_auth_methods_supported
@@ -320,7 +328,8 @@ class IdentityProvider:
 def explain_callback_error(params: Mapping[str, str]) -> str:
     """Say why the provider sent no code. Its free text is not shown, except for Microsoft's error number."""
     error = params["error"] if _OAUTH_ERROR.fullmatch(params.get("error", "")) else "no reason given"
-    reason = ", ".join((error, *_MICROSOFT_ERROR.findall(params.get("error_description", ""))[:1]))
+    microsoft_error = _MICROSOFT_ERROR.search(params.get("error_description", ""))
+    reason = f"{error}, {microsoft_error[0]}" if microsoft_error else error
     return f"The identity provider did not sign you in ({reason}). {_REMEDIES.get(error, '')}".rstrip()
 
 

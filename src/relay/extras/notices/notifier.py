@@ -93,24 +93,25 @@ class Notifier:
         installation = await _read_installation(stores)
         # These are the tenants that are notified about the disk and the backups.
         operators = await stores.problems.operators() if needs_operator(installation) else []
-        # A suspect is a tenant that may be due a notice. Its `owner` is its top-level tenant.
-        suspects = await stores.problems.suspects(operators)
-        if not suspects:
+        # These tenants may be due a notice. A customer's `owner` is its organization. Other tenants own themselves.
+        candidates = await stores.problems.suspects(operators)
+        if not candidates:
             return Round()
         base_url = (await stores.setup.settings()).base_url
-        check = _Check(self, operators, base_url, self.mailer)
-        groups = {owner: list(group) for owner, group in groupby(suspects, attrgetter("owner"))}
-        # Sending can take long, and an outage must be on record before another dispatcher blames customers for it.
+        step = _Step(self, operators, base_url, self.mailer)
+        groups = {owner: list(group) for owner, group in groupby(candidates, attrgetter("owner"))}
+        # Record every organization's outage before sending, which can take long. Otherwise, another dispatcher could
+        # blame customers for the outage meanwhile.
         activity = {
-            owner: await stores.recipients.observe_customers(owner, has_mailer=check.has_mailer) for owner in groups
+            owner: await stores.recipients.observe_customers(owner, has_mailer=step.has_mailer) for owner in groups
         }
         tried = 0
         for owner, group in groups.items():
             served = group
             if activity[owner].is_outage:
                 # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
-                served = [suspect for suspect in group if suspect.tenant == owner]
-            tried += await check.take_turn(served, activity[owner])
+                served = [candidate for candidate in group if candidate.tenant == owner]
+            tried += await step.take_turn(served, activity[owner])
         return Round(tried, has_more=tried > 0)
 
 
@@ -119,7 +120,7 @@ async def _read_installation(stores: NoticeStores) -> Installation:
 
 
 @dataclass(slots=True)
-class _Check:
+class _Step:
     """One step of the notifier.
 
     `mailer` becomes None once the mail server is found to be down, so that notices to endpoints do not wait for it.
@@ -134,12 +135,13 @@ class _Check:
     def has_mailer(self) -> bool:
         return self.mailer is not None
 
-    async def take_turn(self, suspects: Sequence[TenantToCheck], activity: CustomerActivity) -> int:
+    async def take_turn(self, candidates: Sequence[TenantToCheck], activity: CustomerActivity) -> int:
         """Serve one top-level tenant and its customers, and return the number of notices that were tried."""
         stores, runtime = self.notifier.stores, self.notifier.runtime
         tried, ends_at = 0, math.inf  # The first notice sets the deadline.
-        for start in range(0, len(suspects), BATCH):
-            subjects = {suspect.tenant: set(suspect.subjects) for suspect in suspects[start : start + BATCH]}
+        for start in range(0, len(candidates), BATCH):
+            batch = candidates[start : start + BATCH]
+            subjects = {candidate.tenant: set(candidate.subjects) for candidate in batch}
             recipients = await stores.recipients.available(list(subjects), has_mailer=self.has_mailer)
             for recipient in recipients:
                 subjects[recipient.tenant] |= remembered_subjects(recipient.memory)
@@ -157,8 +159,15 @@ class _Check:
         return tried
 
     def _reader(self, recipient: Recipient) -> Reader:
-        names = recipient.tenant, recipient.tenant_name, recipient.organization_name
-        return Reader(*names, self.base_url, recipient.is_customer, is_email=recipient.endpoint_id is None)
+        """Return the facts about a recipient that the wording of its notices depends on."""
+        return Reader(
+            recipient.tenant,
+            recipient.tenant_name,
+            recipient.organization_name,
+            self.base_url,
+            is_customer=recipient.is_customer,
+            is_email=recipient.endpoint_id is None,
+        )
 
     async def _find_due(
         self, recipient: Recipient, reader: Reader, tenant: WatchedTenant, activity: CustomerActivity
@@ -168,6 +177,7 @@ class _Check:
         # Do not report the end of a problem while an endpoint may still be waiting for the notice of its start.
         may_end = not recipient.awaits_last_notice
         failure = recipient.widespread
+        # The stage of the widespread failure that the recipient should hear about now, if any.
         stage = due_stage(failure, activity, now, memory.widespread_sent_at) if failure else None
         if failure and stage and (may_end or stage is not Stage.ENDED):
             undelivered = await stores.problems.count_customers_failures(tenant.id, others.recovery_start(failure))
@@ -220,12 +230,13 @@ class _Check:
     async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:
         """Send the notice if one is due, and store the recipient's memory. Return whether a notice was tried."""
         store, emit = self.notifier.stores.recipients, self.notifier.emit
+        # Each write stores a new token, by which another dispatcher can tell that the recipient has changed.
         token = UUID(bytes=self.notifier.runtime.entropy(16))
         if due.notice is None:
             if due.memory != recipient.memory:
                 await store.remember(recipient, token, due.memory)
             return False
-        if recipient.endpoint_id is not None:
+        if recipient.endpoint_id is not None:  # An endpoint gets the notice as an event. Other recipients get an email.
             return await store.publish(recipient, token, due.notice, due.memory, due.keys)
         if self.mailer is None:
             return False
@@ -239,7 +250,7 @@ class _Check:
             emit(EmailNotSent(recipient.tenant, str(error), delay.total_seconds()))
             await store.record_failed(lease, str(error), delay)
             if isinstance(error, MailServerUnavailable):
-                self.mailer = None  # The other emails wait for the next check.
+                self.mailer = None  # The other emails wait for the next step.
                 return False
         else:
             await store.record_sent(recipient, lease, due.notice.kind, due.memory)

@@ -1,4 +1,4 @@
-"""Word confirmations and rejected requests for a reader who has never heard of Relay.
+"""The portal's confirmations and error messages, written for a reader who has never heard of Relay.
 
 The services write for operators: their messages name settings, dead letters and the journal. The portal therefore
 chooses its own text by error code. `relay.extras.ui.wording` describes states and delivery errors.
@@ -114,7 +114,8 @@ def form_errors(rejection: ProblemError, driver: TransportDriver | None = None) 
 
 
 def _url_error(problem: Problem, driver: TransportDriver | None) -> dict[str, str]:
-    reason, name = problem.extra["reason"], credential_fields.refused_input(problem.detail)
-    if name is None and driver and not driver.is_webhook and reason in _URL_PROBLEMS:
+    reason = problem.extra["reason"]
+    credential_input = credential_fields.refused_input(problem.detail)  # None if the endpoint's own URL was rejected.
+    if credential_input is None and driver and not driver.is_webhook and reason in _URL_PROBLEMS:
         return {"url": f"Enter the URL as {driver.url_format}."}
-    return {name or "url": _URL_PROBLEMS.get(reason, _PRIVATE_URL)}
+    return {credential_input or "url": _URL_PROBLEMS.get(reason, _PRIVATE_URL)}

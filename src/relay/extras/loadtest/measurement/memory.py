@@ -47,9 +47,14 @@ def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
     if not samples:
         raise ValueError("there are no memory samples")
     sizes = [mib for _, mib in samples]
-    warm = samples[round(len(samples) * WARMUP_FRACTION) :]
+    after_warmup = samples[round(len(samples) * WARMUP_FRACTION) :]
     return MemoryUsage(
-        sizes[0], sizes[len(sizes) // 2], sizes[-1], max(sizes), round(60 * slope(warm), 3), tuple(samples)
+        start=sizes[0],
+        middle=sizes[len(sizes) // 2],
+        end=sizes[-1],
+        most=max(sizes),
+        slope_per_minute=round(60 * slope(after_warmup), 3),
+        samples=tuple(samples),
     )
 
 

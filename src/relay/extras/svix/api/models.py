@@ -108,7 +108,7 @@ def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = 
 
 
 def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, replace: bool = False) -> dict[str, Any]:
-    """Return a body's fields by their Python names, without those that repeat a value that a GET has `shown`.
+    """Return a body's fields by their Python names. Omit optional fields that only repeat `shown`, the result of a GET.
 
     A shown value can be masked, rounded, or valid only in Relay's own API, so it is neither validated nor stored.
     With `replace`, omitted fields get their defaults, as in a PUT.

@@ -50,9 +50,10 @@ def parse_webhook_path(segments: tuple[str, ...]) -> tuple[str, str] | None:
 def respond(service: FakeChatService, webhook: str, token: str, *, body: bytes, now: float) -> PlainResponse:
     if not _TOKEN.fullmatch(token):
         return _error("invalid_token")
-    script = service.next_scripted_error(webhook)
-    if script is not None:
-        return _error(script.error, script.retry_after if script.error == "rate_limited" and script.header else None)
+    scripted = service.next_scripted_error(webhook)
+    if scripted is not None:
+        sends_retry_after = scripted.error == "rate_limited" and scripted.header
+        return _error(scripted.error, scripted.retry_after if sends_retry_after else None)
     if seconds := service.rate_limit_delay(webhook, now):
         return _error("rate_limited", seconds)
     try:

@@ -70,4 +70,4 @@ def fit_scale(begin: float, last: float) -> TimeScale:
     `begin` is when the event was routed, and `last` is its latest change. Both are in milliseconds since the request.
     """
     last = max(last, _MIN_SPAN_MS)
-    return TimeScale(last, last <= MAX_LINEAR_RATIO * max(begin, _MIN_SPAN_MS))
+    return TimeScale(last, is_linear=last <= MAX_LINEAR_RATIO * max(begin, _MIN_SPAN_MS))

@@ -45,7 +45,7 @@ JOBS = f"{PATH}/jobs"
 
 _MAX_DIGITS = 13
 _OLD_PARAMETERS = ("as_of", "run", "total", "more", "step", "done", "cursor", "clock", "base")
-"""The progress that earlier releases kept in the URL of a stopped job. That URL now asks to confirm the rest."""
+"""Parameters in earlier releases' URL of a stopped job. They are ignored, and that URL shows the confirmation page."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +62,7 @@ _REDRIVE = BulkAction(REDRIVE, Scope.SUPPORT, "Resend", "resent")
 _DISCARD = BulkAction(DISCARD, Scope.ADMIN, "Discard", "discarded")
 
 
-def _number(text: str) -> int | None:
+def _parse_count(text: str) -> int | None:
     return int(text) if text.isascii() and text.isdigit() and len(text) <= _MAX_DIGITS else None
 
 
@@ -71,6 +71,7 @@ def job_url(job_id: UUID) -> str:
 
 
 async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str]) -> DeadLettersCounted:
+    """Count the dead letters that the action would cover. The result's `more` is set if the count hit its limit."""
     wanted = parse_filter(DeadLettersWanted, {**selection, "limit": visit.deps.bulk.max_counted})
     return await count_dead_letters(visit.client, wanted, discard=kind is _DISCARD)
 
@@ -105,9 +106,9 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
     selection = listing.filter
     counted = await _count(visit, kind, selection)
     groups, has_more_groups = await _matching_groups(visit, listing.fields)
-    # A re-drive skips some dead letters, but a discard covers all. Count both to find how many are skipped.
     is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
     can_count_skipped = kind is _REDRIVE and not counted.more and not is_expensive
+    # A re-drive skips some dead letters, but a discard covers all. Count both to find how many are skipped.
     all_matching = await _count(visit, _DISCARD, selection) if can_count_skipped else counted
     inactive, has_more_inactive = await _inactive_endpoints(visit) if kind is _REDRIVE else ({}, False)
     return {
@@ -140,13 +141,15 @@ def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
 
     The job skips dead letters created after the cutoff, so a delivery that fails again is not re-driven twice.
     """
-    now = counted.as_of
+    counted_at = counted.as_of
     until = selection.get("until")
     try:
-        return now if until is None or datetime.fromisoformat(until) > datetime.fromisoformat(now) else until
+        if until is None or datetime.fromisoformat(until) > datetime.fromisoformat(counted_at):
+            return counted_at
     except ValueError:
         # The service accepts a few forms that Python does not, such as a space in place of the plus sign.
         raise reject(ErrorCode.BAD_FILTER, "until: End the time with Z or an offset such as +01:00.") from None
+    return until
 
 
 async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, errors: Mapping[str, str]) -> Response:
@@ -177,8 +180,11 @@ async def _start(visit: PageVisit, kind: BulkAction) -> Response:
     listing = ListRequest(PATH, {name: form.text(name) for name in FIELDS}, time_fields=frozenset(TIME_FIELDS))
     if kind is _DISCARD and not form.has("sure"):
         return await _confirm(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
+    # The confirmation page sends back the cutoff time as `as_of`, and its count as `total`.
     selection = parse_filter(DeadLettersWanted, {**listing.filter, "until": form.text("as_of")})
-    job = await start_bulk_job(visit.client, selection, is_discard=kind is _DISCARD, total=_number(form.text("total")))
+    job = await start_bulk_job(
+        visit.client, selection, is_discard=kind is _DISCARD, total=_parse_count(form.text("total"))
+    )
     return visit.with_cookie(RedirectResponse(job_url(job.id), 303))
 
 

@@ -30,10 +30,10 @@ PATH = "/console/"
 
 POLL_SECONDS = 2.0
 
-_SCOPE = SignalsQuery(include_customers=True)
+_WITH_CUSTOMERS = SignalsQuery(include_customers=True)
 
 
-async def _latest_names_no_customer(visit: PageVisit) -> bool:
+async def _latest_unrouted_has_no_customer(visit: PageVisit) -> bool:
     """Return whether an organization's latest event that matched no endpoint was sent without a customer."""
     if not visit.caller.is_organization:
         return False
@@ -42,13 +42,15 @@ async def _latest_names_no_customer(visit: PageVisit) -> bool:
 
 
 async def _load(visit: PageVisit) -> Overview:
-    signals = await read_signals(visit.client, _SCOPE)
+    signals = await read_signals(visit.client, _WITH_CUSTOMERS)
+    has_dead_letters = signals.depth.dead > 0
     return overview(
         visit.caller.tenant,
         signals,
-        await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
-        await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
-        has_no_customer=signals.depth.dead > 0 and await _latest_names_no_customer(visit),
+        # The extra row shows whether there are more than the page can list.
+        troubled=await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
+        with_vendor_dead_letters=await find_vendor_dead_letters(visit.client, 1) if has_dead_letters else (),
+        has_no_customer=has_dead_letters and await _latest_unrouted_has_no_customer(visit),
         backups=await visit.deps.services.store(BackupStore).status() if visit.is_operator else None,
         snapshot=await visit.deps.services.store(SnapshotStore).slowing() if visit.is_operator else None,
         disk=await visit.deps.services.disk.status() if visit.is_operator else None,
@@ -57,12 +59,13 @@ async def _load(visit: PageVisit) -> Overview:
 
 async def show_overview(visit: PageVisit) -> Response:
     """Show the overview. An admin whose tenant has had no event gets the setup guide, unless the URL has `range`."""
-    now, charts = await _load(visit), await load_charts(visit)
-    is_idle = not (charts.total.succeeded or charts.total.failed or now.needs_action)
+    current = await _load(visit)
+    charts = await load_charts(visit)
+    is_idle = not (charts.total.succeeded or charts.total.failed or current.needs_action)
     if is_idle and visit.may_change and not visit.query(RANGE) and await is_first_run(visit):
         return await show_start(visit)
     lacks_notices = visit.caller.customer is None and not await has_recipient(visit.client)
-    return visit.page("overview/page.html", title="Overview", now=now, charts=charts, lacks_notices=lacks_notices)
+    return visit.page("overview/page.html", title="Overview", now=current, charts=charts, lacks_notices=lacks_notices)
 
 
 async def watch_overview(visit: PageVisit) -> Response:
@@ -74,7 +77,8 @@ async def watch_overview(visit: PageVisit) -> Response:
         yield ServerSentEvent("alerts", render("overview/alerts.html", alerts))
         yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
 
-    return visit.stream(("overview", visit.is_operator), poll, interval=POLL_SECONDS, write=write)
+    feed_key = ("overview", visit.is_operator)  # Operators see more, so they do not share a feed with other users.
+    return visit.stream(feed_key, poll, interval=POLL_SECONDS, write=write)
 
 
 routes = [

@@ -121,9 +121,9 @@ async def show_audit(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         errors = filter_errors(rejection, FIELDS)
     else:
-        # A name that a user chose is shown as it was at the time.
-        unnamed = (entry.subject for entry in result.data if _has_generated_name(entry))
-        endpoints = await name_endpoints(visit.client, unnamed)
+        # Look up labels only for endpoints with generated names. A name that a user chose is shown as it was then.
+        endpoint_ids = (entry.subject for entry in result.data if _has_generated_name(entry))
+        endpoints = await name_endpoints(visit.client, endpoint_ids)
         entries = [audit_row(entry, endpoints) for entry in result.data]
         links = listing.scan_links(result.next_cursor, len(entries), PAGE_SIZE)
     return visit.page(

@@ -30,7 +30,7 @@ from relay.extras.svix.api.routing import NO_CONTENT, Request, Router, respond
 from relay.extras.svix.rules.endpoints import patch_headers, split_headers
 from relay.extras.svix.rules.urls import custom_headers, header_options, url_authorization
 from relay.services.endpoints.secrets import changes as secret_changes
-from relay.services.endpoints.secrets import reveal as secret
+from relay.services.endpoints.secrets import reveal
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
@@ -70,7 +70,7 @@ class _HeadersPatch(Body):
 @router.describe(responses.SecretOut)
 async def get_secret(request: Request) -> HttpResponse:
     client, endpoint = await path_endpoint(request)
-    return respond({"key": (await secret.get_secret(client, endpoint.id)).secret})
+    return respond({"key": (await reveal.get_secret(client, endpoint.id)).secret})
 
 
 @router.operation(f"POST {ENDPOINT}/secret/rotate", portal=True)
