@@ -95,7 +95,7 @@ class InProcessWorker:
 
     async def _wait_until_ready(self) -> None:
         if await self._wait_for_exit(START_TIMEOUT_SECONDS, self._ready):
-            await self.watch()
+            await self.watch()  # The role has ended, so this raises at once.
         if not self._ready.is_set():
             raise CannotRun(f"The {self._role} was not ready within {START_TIMEOUT_SECONDS:.0f} s. See its log above.")
 
@@ -105,7 +105,7 @@ class InProcessWorker:
             self._shutdown.leaving.set()
             self._warn(shutdown_delay_notice(self._role, delay))
             await self._wait_for_exit(delay, self._force_stop)
-            self._force_stop.clear()
+            self._force_stop.clear()  # A first request skips only the delay. Another one cuts the stop short.
         self._shutdown.stop_now()
         if await self._wait_for_exit(self._timeouts.stop - self._timeouts.delay, self._force_stop):
             return

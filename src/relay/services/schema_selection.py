@@ -18,7 +18,7 @@ BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
 
 
 class ValidationRequest(Struct, frozen=True):
-    """A payload to validate, with the event's type and its idempotency `key`. A customer has an `organization`."""
+    """A payload to validate. `key` is its idempotency key. `organization` is set if the tenant is a customer."""
 
     tenant: str
     source: str

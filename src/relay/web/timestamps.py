@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import msgspec
 
-_UP_TO_SECONDS = slice(1, 1 + len("2026-01-31T09:05:00"))
+_UP_TO_SECONDS = slice(1, 1 + len("2026-01-31T09:05:00"))  # The 1 skips the JSON string's opening quote.
 
 
 def write(time: datetime) -> str:

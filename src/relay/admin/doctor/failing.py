@@ -17,7 +17,7 @@ MAX_CAUSES = 8
 MAX_NAMED = 5
 """The maximum number of endpoints that are named for one cause."""
 
-_SUSPECTS = {
+_LOCAL_CAUSES = {
     (ErrorClass.TLS_CERTIFICATE, ErrorClass.TLS_FAILED): "the dispatchers' RELAY_CA_FILE, CA bundle and clock",
     (ErrorClass.DNS_FAILED, ErrorClass.DNS_TIMEOUT): "the dispatchers' DNS server",
     (ErrorClass.CONNECT_TIMEOUT, ErrorClass.CONNECT_REFUSED, ErrorClass.CONNECT_FAILED): (
@@ -32,7 +32,7 @@ _SUSPECTS = {
 
 def suspects(error: str | None) -> str | None:
     """Return the things on Relay's side that can cause this error at many endpoints."""
-    return next((text for errors, text in _SUSPECTS.items() if error in errors), None)
+    return next((text for errors, text in _LOCAL_CAUSES.items() if error in errors), None)
 
 
 def describe_error(error: str | None) -> str:

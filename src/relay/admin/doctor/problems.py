@@ -53,9 +53,9 @@ class ProblemList:
         listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
         selected = []
         for endpoint in endpoints:
-            is_unknown = endpoint.is_outside_list or not self.is_complete
+            may_be_omitted = endpoint.is_outside_list or not self.is_complete
             is_serious = self.is_widespread or has_failed_long_enough(endpoint.failing_since, self.at)
-            if Subject(endpoint.tenant, endpoint.name) in listed or (is_unknown and is_serious):
+            if Subject(endpoint.tenant, endpoint.name) in listed or (may_be_omitted and is_serious):
                 selected.append(endpoint)
         return selected
 
@@ -68,12 +68,14 @@ def problem_findings(listed: ProblemList, others: Findings) -> Findings:
         check, subject = _check_name(problem), _subject(problem)
         if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in already_reported:
             continue
+        # A finding about a limit already gives the remedy for that backlog.
         is_explained = problem["kind"] == Kind.BACKLOG_GROWING and (limits.CHECK, subject) in already_reported
         advice = "" if is_explained else f" {problem['advice']}"
         text = f"{problem['title']}.{advice} See `{problem['command']}`."
         findings.append(warning(check, text) if subject is None else warning(check, text, subject))
     if len(findings) > MAX_LISTED or not listed.is_complete:
-        findings[MAX_LISTED:] = [warning(CHECK, "There may be more problems. Fix these, then check again.")]
+        findings = findings[:MAX_LISTED]
+        findings.append(warning(CHECK, "There may be more problems. Fix these, then check again."))
     return tuple(findings)
 
 

@@ -72,7 +72,8 @@ async def _monitor(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> 
 
 
 def report_change(before: DiskState, after: DiskState, status: DiskStatus, emit: Listener) -> None:
-    available, days = status.space.available, None if status.days_left is None else round(status.days_left, 1)
+    available = status.space.available
+    days = None if status.days_left is None else round(status.days_left, 1)
     if before is DiskState.FULL:
         emit(DiskAcceptsEvents(available))
     if after is DiskState.FULL:

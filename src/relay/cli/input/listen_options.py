@@ -44,7 +44,7 @@ def parse_address(text: str, path: str | None = None) -> str:
 
 
 def split_lists(texts: Iterable[str], option: str) -> list[str]:
-    """Return the distinct items of comma-separated lists. An empty list must not select everything."""
+    """Return the distinct items of comma-separated lists. Reject an empty list, which would select everything."""
     lists = [text.replace(",", " ").split() for text in texts]
     if not all(lists):
         raise click.UsageError(f"{option} is empty. Give it a value, or omit it.")

@@ -6,6 +6,7 @@ import codecs
 import json
 from base64 import b64decode
 
+# Python knows these charsets by their names on the web.
 _SAME_NAMES = (
     *(f"iso-8859-{part}" for part in (2, 3, 4, 5, 6, 7, 8, 13, 15)),
     *(f"windows-{page}" for page in range(1250, 1259)),

@@ -3,10 +3,9 @@
 The store counts the endpoints in groups that have the same transport and options. A group `is_own` if it belongs to the
 organization itself, not to its customers. `is_complete` is false if the count stopped at `MAX_COUNTED`.
 
-`CUSTOMER_FIELDS` are the signature and its format, for which a customer can have its own defaults. Vendors' handlers
-inherit neither those nor `channels`, and have separate defaults for `HANDLER_FIELDS`.
-
-An endpoint's `channels` select a version of the payloads.
+`CUSTOMER_FIELDS` are the signature and its format, for which a customer can have its own defaults. An endpoint's
+`channels` select a version of the payloads. Vendors' handlers inherit neither of these. For the options in
+`HANDLER_FIELDS`, handlers have separate defaults.
 """
 
 from __future__ import annotations
@@ -41,7 +40,7 @@ _COUPLED = (CUSTOMER_FIELDS, ("ordering", "latest_only"))
 
 _DESPITE_WARNING = "Only if you want the retries in the warning above for them too, run"
 _OLD_CHANNELS = "the old default for `channels`. Keep publishing to those channels until each customer has moved."
-_BEFORE_PINNING = (
+_CHANNELS_CAVEAT = (
     "Without channels, an endpoint gets every event. Pin it only to the version that it expects, and only once all "
     "your events have channels. The command skips vendors' handlers, and its --dry-run gives the exact count. "
 )
@@ -91,28 +90,28 @@ async def _endpoint_warnings(
 
 
 def _changes(deps: ServiceDeps, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[_Change]:
-    """Yield a change for each default whose value differs. Options in a `_COUPLED` group share one change."""
+    """Yield a change for each default whose value differs. Options that are `_COUPLED` share one change."""
     old, new = _new_endpoint(deps, before), _new_endpoint(deps, after)
     changed = []
     for name in FIELDS_WITH_DEFAULTS:
         is_edited = before.get(name) != after.get(name)
         if is_edited and not is_same(name, old[name], new[name]):
             changed.append(name)
-    for group in dict.fromkeys(map(_coupled_with, changed)):
+    for coupled_names in dict.fromkeys(map(_coupled_with, changed)):
         change = _Change(old={}, new={})
-        for name in group:
+        for name in coupled_names:
             if name in changed:
                 change.old[name], change.new[name] = old[name], new[name]
-            elif old[name]:  # An unchanged option of the group also identifies the endpoints, if it is set.
+            elif old[name]:  # An unchanged coupled option also identifies the endpoints, if it is set.
                 change.old[name] = old[name]
         yield change
 
 
 def _coupled_with(name: str) -> tuple[str, ...]:
     """Return the options that must change together with this one, including itself."""
-    for group in _COUPLED:
-        if name in group:
-            return group
+    for coupled_names in _COUPLED:
+        if name in coupled_names:
+            return coupled_names
     return (name,)
 
 
@@ -155,7 +154,7 @@ def _describe(
     if change.sets_any(CUSTOMER_FIELDS):
         caveats += "That includes any customer that chose the same format as its own. "
     if sets_channels:
-        caveats += _BEFORE_PINNING
+        caveats += _CHANNELS_CAVEAT
 
     customers = [group for group in matching if not group.is_own]
     for transport, count in _count_by_transport(customers, change, is_complete=is_complete).items():
@@ -190,8 +189,10 @@ def _count_by_transport(
 def _inherits(transport: str, change: _Change) -> bool:
     """Return whether a new endpoint with this transport would get the new values."""
     driver = DRIVERS[transport]
-    return driver.defaults.keys().isdisjoint(change.new) and not any(option_errors(driver, change.new))
+    has_own_default = any(name in driver.defaults for name in change.new)
+    return not has_own_default and not any(option_errors(driver, change.new))
 
 
 def _have(count: int, owner: str) -> str:
+    """Return the start of a sentence, such as "3 endpoints of your customers have"."""
     return f"{count_of(count, 'endpoint')} {owner} {inflect(count, 'has', 'have')}"

@@ -31,6 +31,7 @@ FIELDS = MessageFields(
     standalone={"components": are_components, "poll": _is_poll},
 )  # fmt: skip
 
+# This has the shape of a message, with a maximum length in place of each text. A list's entry applies to each item.
 _MAX_LENGTHS: Mapping[str, object] = {
     "content": MAX_CONTENT_LENGTH,
     "thread_name": 100,
@@ -52,7 +53,8 @@ def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str,
     check_limit(count_items(message, "embeds"), _MAX_EMBEDS, "embeds")
     for embed in message.get("embeds", ()):
         check_limit(count_items(embed, "fields"), _MAX_FIELDS, "fields in one embed")
-    check_limit(_length(finished.get("embeds"), _MAX_LENGTHS["embeds"]), _MAX_EMBEDS_LENGTH, "characters in embeds")
+    embeds_length = _length(finished.get("embeds"), _MAX_LENGTHS["embeds"])
+    check_limit(embeds_length, _MAX_EMBEDS_LENGTH, "characters in embeds")
     if "allowed_mentions" in finished and authorship.wrote("allowed_mentions"):
         return finished
     return {**finished, "allowed_mentions": {"parse": []}}
@@ -68,6 +70,7 @@ def _length(value: object, limits: object) -> int:
 
 
 def _shorten(value: object, limits: object) -> object:
+    """Truncate the texts in a part of a message. `limits` is the corresponding part of `_MAX_LENGTHS`."""
     if isinstance(value, str) and isinstance(limits, int):
         return truncate(value, limits, LengthUnit.CODE_POINTS)
     if isinstance(value, list) and isinstance(limits, dict):

@@ -92,7 +92,7 @@ class Caller(Struct, frozen=True):
 
     @property
     def own_source(self) -> str:
-        """The name of the credential's source in its own tenant."""
+        """The name of the credential's source, without the prefix that it can get when it acts for a customer."""
         return self.source.removeprefix(ORGANIZATION_SOURCE_PREFIX)
 
     @property
@@ -102,7 +102,7 @@ class Caller(Struct, frozen=True):
 
 
 class Permission(NamedTuple):
-    """What an operation requires: a scope, and an API key or a source unless `portal` admits portal tokens."""
+    """The scope that an operation requires. `portal` says whether a portal token may call the operation too."""
 
     scope: Scope
     portal: bool = False
@@ -192,7 +192,7 @@ class CredentialCache:
         return self._cached
 
     async def _refresh(self) -> None:
-        covered = self._requested
+        last_ticket = self._requested
         try:
             newer = await self._load()
         except StoreUnavailable as error:
@@ -203,7 +203,7 @@ class CredentialCache:
                 self._cached = newer
                 self._by_key, self._by_vendor = {}, {}
                 self._anonymous = _with_organization(structs.replace(ANONYMOUS, version=newer.version), newer)
-        self._completed = covered
+        self._completed = last_ticket
 
     def by_key(self, bearer: bytes) -> Caller | None:
         """Return the cached caller for an API key's digest, unless the key has expired."""
@@ -214,7 +214,10 @@ class CredentialCache:
         return caller
 
     def has_valid_key(self, headers: Iterable[tuple[bytes, bytes]]) -> bool:
-        """Return whether the cached credentials accept a request's bearer secret alone. This grants no access."""
+        """Return whether the cache would accept a request by its bearer secret alone, or as anonymous.
+
+        This is only a hint, and grants no access.
+        """
         by_name = dict(headers)
         if self.anonymous() is not None:
             return may_be_anonymous(by_name)
@@ -293,8 +296,10 @@ class CredentialCache:
             if isinstance(switched, Problem):
                 return REVOKED
             result = switched
-        same = (result.own_source, result.actor, result.scopes) == (caller.own_source, caller.actor, caller.scopes)
-        if not same or (result.customer is None and caller.tenant not in credentials.tenants):
+        is_same = (result.own_source, result.actor, result.scopes) == (caller.own_source, caller.actor, caller.scopes)
+        # `credentials.tenants` has every tenant except customers.
+        is_tenant_gone = result.customer is None and caller.tenant not in credentials.tenants
+        if not is_same or is_tenant_gone:
             return REVOKED
         if result.type_from != caller.type_from and not caller.ignores_type_from:
             return TYPE_FROM_CHANGED
@@ -326,7 +331,7 @@ WRONG_TENANT = Problem(
 )
 NO_SUCH_CUSTOMER = Problem(ErrorCode.NOT_FOUND, "The organization has no customer with that id or uid.")
 CUSTOMER_CHANGED = replace(NO_SUCH_CUSTOMER)
-"""The error for a cached customer that is outdated. Compare it by identity, and look the customer up again."""
+"""The error for an outdated cached customer, which must be looked up again. It is a copy, so compare it with `is`."""
 BAD_SIGNATURE = Problem(
     ErrorCode.SIGNATURE_INVALID,
     "The signature does not match this source, timestamp and body. If many tenants have a source of this name, put the "
@@ -386,7 +391,8 @@ def portal_caller(session: PortalSession, token_sha256: bytes, version: int) -> 
 
 def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
     """Set `organization` and `customer` for the caller's current tenant."""
-    tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
+    tenant = caller.tenant
+    parent = credentials.parents.get(tenant)
     if parent is not None:
         return structs.replace(caller, organization=parent, customer=Customer(tenant, parent))
     is_organization = credentials.tenants.get(tenant)
@@ -409,7 +415,8 @@ def in_tenant(
     """
     if tenant is None or tenant == caller.tenant:
         return caller
-    is_operator, source = Scope.OPERATOR in caller.scopes, caller.source
+    is_operator = Scope.OPERATOR in caller.scopes
+    source = caller.source
     if source.startswith(KEY_ACTOR_PREFIX):
         # A key that acts in another tenant gets another prefix, which tells it apart from that tenant's own keys.
         prefix = OPERATOR_SOURCE_PREFIX if is_operator else ORGANIZATION_SOURCE_PREFIX
@@ -450,7 +457,8 @@ def require_permission(caller: Caller, permission: Permission) -> None:
     if caller.portal is not None and not (permission.portal and permission.scope in caller.scopes):
         detail = "The portal session is read-only." if permission.portal else "A portal session cannot do this."
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(permission.scope))
-    if caller.scopes.isdisjoint(permission.alternatives):
+    has_alternative = not caller.scopes.isdisjoint(permission.alternatives)
+    if not has_alternative:
         require_scope(caller, permission.scope)
 
 

@@ -105,7 +105,7 @@ class Challenges:
                 held[digest] = requests
         if not held:
             return
-        oldest = next(iter(held.values()))[0]
+        oldest = next(iter(held.values()))[0]  # The digests and their requests are in order of arrival.
         try:
             accepted = await self._store.find_accepted(oldest.tenant, source_id, oldest.at, list(held))
         except StoreUnavailable:

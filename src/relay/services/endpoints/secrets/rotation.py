@@ -23,7 +23,10 @@ def generate_secret(ctx: Context, *, ed25519: bool, hmac: dict[str, str] | None 
 
 
 def is_rotation(current: Destination, secret: Secret | None, overlap: float | None) -> bool:
-    """Return whether a request changes the secrets. Repeating one must not end an overlap, unless it asks to."""
+    """Return whether a request changes the secrets.
+
+    A request with the current secret does not, unless it ends a running overlap by asking for an overlap of 0.
+    """
     return secret != current.secret or (overlap == 0 and current.previous_secret is not None)
 
 
@@ -51,15 +54,19 @@ def planned_overlap(
 def rotation_for_change(
     ctx: Context, current: Destination, new: EndpointConfig, supplied: Secret | None = None
 ) -> SecretRotation | None:
-    """Return the rotation that a new `signature` or `hmac` needs, or raise `ProblemError` if the secrets do not fit."""
+    """Return the rotation that a new `signature` or `hmac` needs, or None if the endpoint can keep its secrets.
+
+    `supplied` is a secret to rotate to. Raise `ProblemError` if the stored secrets cannot sign after the change and no
+    rotation replaces them.
+    """
     if current.hmac or new.hmac:
-        error = _misfit(current, new, current.secret)
+        error = _why_cannot_sign(current, new, current.secret)
         if not error and current.previous_secret:
-            error = _misfit(current, new, current.previous_secret)
+            error = _why_cannot_sign(current, new, current.previous_secret)
         if error:
             if supplied is not None:
                 return SecretRotation(ctx.new_id(), supplied, 0.0)
-            if _misfit(current, new, current.secret):
+            if _why_cannot_sign(current, new, current.secret):
                 remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
                 raise invalid_field("hmac", f"The current secret does not fit: {error}. {remedy}")
             remedy = "Wait for the overlap to end, or rotate to the current secret with an overlap of 0."
@@ -67,7 +74,7 @@ def rotation_for_change(
     return None if new.hmac else _rotation_for_profile(ctx, current, new.signature, supplied)
 
 
-def _misfit(current: Destination, new: EndpointConfig, secret: Secret) -> str | None:
+def _why_cannot_sign(current: Destination, new: EndpointConfig, secret: Secret) -> str | None:
     """Return the reason that a stored secret cannot sign after the change, if any."""
     if signing.is_private_key(current.signature, secret.expose()):
         return "hmac needs a shared secret instead of an Ed25519 key"
@@ -94,8 +101,10 @@ def _rotation_for_profile(
     if supplied is None and profile is SignatureProfile.ED25519 and not was_ed25519:
         supplied = generate_secret(ctx, ed25519=True)
     if supplied is not None and signing.is_private_key(profile, supplied.expose()) != was_ed25519:
-        keeps_headers = {current.signature, profile} <= signing.STANDARD_PROFILES
-        return SecretRotation(ctx.new_id(), supplied, ctx.deps.secret_overlap_seconds if keeps_headers else 0.0)
+        # The endpoint moves between an HMAC secret and an Ed25519 key. Only the standard profiles can send both
+        # signatures at once, which an overlap needs.
+        can_overlap = {current.signature, profile} <= signing.STANDARD_PROFILES
+        return SecretRotation(ctx.new_id(), supplied, ctx.deps.secret_overlap_seconds if can_overlap else 0.0)
     if was_ed25519 and profile not in signing.ED25519_PROFILES:
         detail = f"The signature profile {profile} needs an HMAC secret. Rotate to a whsec_ secret of your own first."
         raise invalid_field("signature", detail)
