@@ -1,7 +1,7 @@
 """Decide which endpoints get channels from an organization's default, or from an update of every endpoint.
 
-An endpoint with channels, such as a payload version, gets no events without a channel. That includes all of a vendor's.
-Only a vendor's source has a `type_prefix`.
+An endpoint with channels, such as a payload version, gets only events that have one of them. A vendor's events have no
+channels, so it gets none of those. A source is a vendor's if it has a `type_prefix`.
 """
 
 from __future__ import annotations
@@ -48,9 +48,13 @@ def default_warnings(endpoint: EndpointRouting, sources: Iterable[SourceRouting]
 
 
 def recovery_warnings(old: EndpointRouting, channels: Collection[str], *, has_default: bool) -> list[str]:
-    """Warn if new channels keep a recovery from sending the events that a disabled endpoint has skipped."""
+    """Warn if new channels keep a recovery from sending the events that a disabled endpoint has skipped.
+
+    `has_default` says whether the organization has default channels.
+    """
     is_skipping = (old.state, old.when_disabled) == (EndpointState.DISABLED, WhenDisabled.SKIP)
-    is_narrowed = channels and not (old.channels and set(old.channels).issubset(channels))
+    keeps_old_channels = bool(old.channels) and set(old.channels).issubset(channels)
+    is_narrowed = bool(channels) and not keeps_old_channels
     warning = (
         "The endpoint is disabled, and a recovery sends only the skipped events that match both its old and new "
         "`channels`. To get all of them, first set your organization's default `channels`, or restore the old value."

@@ -59,7 +59,7 @@ class Destination:
     adaptive_limit: int | None = None
     # The concurrency limit while the receiver is failing. It leaves slots for the first attempts of new events.
     failing_limit: int = 1
-    # The same, for a vendor's events.
+    # The value of `failing_limit` for a vendor's events.
     vendor_failing_limit: int = 1
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
@@ -67,10 +67,9 @@ class Destination:
     # Release 0.3.0 did not record whether an event came from a vendor. If the endpoint's source is a vendor's, such an
     # event counts as the vendor's if it arrived in this period.
     unmarked_period: UnmarkedPeriod | None = None
-    # The source whose vendor's signature the requests get, if the endpoint has `sign_as_vendor`. It can change without
-    # a new revision.
+    # With `sign_as_vendor`, the source whose secret signs the requests. It can change without a new revision.
     vendor: SigningSource | None = None
-    # Whether the query string of the vendor's request is added to `url`. It is not for a handler that release 0.4.0
+    # Whether the query string of the vendor's request is added to `url`. False for a handler that release 0.4.0
     # created, because that handler may verify or compare its whole URL.
     gets_vendor_query: bool = True
     # Whether Relay has checked the endpoint's link to its source since an earlier release last edited the endpoint.

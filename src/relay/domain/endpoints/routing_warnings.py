@@ -43,19 +43,21 @@ class SourceRouting(NamedTuple):
     name: str
     type_prefix: str | None = None
     provider: str | None = None
-    # Whether it derives event types by its provider's current rules, and not by `type_from` or those of 0.4.0.
+    # Whether its provider's current rules decide its event types, instead of `type_from` or the rules of 0.4.0.
     has_new_types: bool = False
     # Whether it is a vendor without `ordering_key_from`.
     lacks_ordering_key: bool = False
 
     @property
     def start(self) -> str:
-        """The text that all of its types start with."""
+        """The text that all of its types start with, such as `stripe.`. It is empty for an application."""
         return "" if self.type_prefix is None else f"{self.type_prefix}."
 
     def can_send(self, pattern: str) -> bool:
         """Return whether a type pattern, such as `stripe.*`, could match one of the source's types."""
-        return pattern.startswith(self.start) or (ALL in pattern and self.start.startswith(pattern.partition(ALL)[0]))
+        before_wildcard, wildcard, _ = pattern.partition(ALL)
+        wildcard_covers_prefix = bool(wildcard) and self.start.startswith(before_wildcard)
+        return pattern.startswith(self.start) or wildcard_covers_prefix
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,9 +109,9 @@ def link_warnings(endpoint: EndpointRouting, source: SourceRouting | None, solve
     if source is None:
         return [f"No source is named {endpoint.source}, so the endpoint gets no events. Create it, or change `source`."]
     warnings = [
-        *_wrong_types(source, endpoint.event_types),
-        *_wrong_types(source, [*named_types(endpoint.filter)], in_filter=True),
-        *_former_type(source, endpoint),
+        *_wrong_type_warnings(source, endpoint.event_types),
+        *_wrong_type_warnings(source, [*named_types(endpoint.filter)], in_filter=True),
+        *_former_type_warnings(source, endpoint),
     ]
     if endpoint.channels and source.type_prefix:
         warnings.append(f'Events from "{source.name}" have no channels, so none matches. Remove `channels`.')
@@ -150,13 +152,13 @@ def latest_only_warnings(
 
 
 def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
-    """Return whether a filter has a condition on a field of the value at `path`."""
+    """Return whether a filter (`pattern`) has a condition on a field nested under `path`, such as `data.object.id`."""
     if isinstance(pattern, list):
         return any(_reads_inside(item, path) for item in pattern)
     if not isinstance(pattern, dict):
         return False
     for name, member in pattern.items():
-        if name.startswith("$"):
+        if name.startswith("$"):  # An operator, such as `$or`, is not part of the path.
             if _reads_inside(member, path):
                 return True
         elif not path or (name == path[0] and _reads_inside(member, path[1:])):
@@ -164,10 +166,10 @@ def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
     return False
 
 
-def _wrong_types(source: SourceRouting, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
+def _wrong_type_warnings(source: SourceRouting, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
     """Warn about the patterns that lack the source's prefix, and suggest corrected ones."""
     if wrong := [pattern for pattern in dict.fromkeys(patterns) if not source.can_send(pattern)]:
-        suggested = [_with_start(source, pattern) for pattern in wrong]
+        suggested = [_suggest_pattern(source, pattern) for pattern in wrong]
         if in_filter:  # A filter has $startsWith instead of a wildcard.
             suggested = [pattern.removesuffix(ALL) for pattern in suggested]
         remedy = "In the filter, use" if in_filter else "Subscribe to"
@@ -177,8 +179,8 @@ def _wrong_types(source: SourceRouting, patterns: Sequence[str], *, in_filter: b
         )
 
 
-def _former_type(source: SourceRouting, endpoint: EndpointRouting) -> Iterator[str]:
-    """Warn about an endpoint that asks for the events that had no type in 0.4.0."""
+def _former_type_warnings(source: SourceRouting, endpoint: EndpointRouting) -> Iterator[str]:
+    """Warn about an endpoint that asks for `<prefix>.unknown`, the type that 0.4.0 gave to events it could not name."""
     provider = PROVIDERS.get(source.provider or "")
     former = f"{source.start}unknown"
     is_renamed = source.has_new_types and provider and provider.former_types is not None
@@ -186,7 +188,7 @@ def _former_type(source: SourceRouting, endpoint: EndpointRouting) -> Iterator[s
         yield f"Events that were {former} before version 0.5.0 have their own types at {source.name}. Use those."
 
 
-def _with_start(source: SourceRouting, pattern: str) -> str:
+def _suggest_pattern(source: SourceRouting, pattern: str) -> str:
     """Return the pattern that the user probably meant. It may have a former prefix, or be only a prefix."""
     for prefix in filter(None, (source.type_prefix, source.provider)):
         if f"{pattern}.".lower().startswith(f"{prefix}.".lower()):
@@ -245,11 +247,11 @@ class TenantRouting:
         if source is None:
             return warnings
         for endpoint in self._endpoints_naming(None):
-            texts = list(_former_type(source, endpoint))
+            texts = list(_former_type_warnings(source, endpoint))
             if self.is_complete:
                 texts += latest_only_warnings(endpoint, [source], self._solver)
             warnings += [f"{endpoint.name}: {text}" for text in texts]
-        return [*warnings, *self._unreceived(source)]
+        return [*warnings, *self._unreceived_warnings(source)]
 
     def warnings_by_source(self) -> dict[str, list[str]]:
         names = {*self.sources, *(endpoint.source for endpoint in self.endpoints.values() if endpoint.source)}
@@ -259,7 +261,10 @@ class TenantRouting:
         return [text for warnings in self.warnings_by_source().values() for text in warnings]
 
     def unchecked(self, names: Iterable[str], *, without: str | None = None) -> list[str]:
-        """Warn if an incomplete snapshot shows no endpoint for these sources, other than the endpoint `without`."""
+        """Warn if the snapshot is incomplete, and shows no receiver for one of these sources.
+
+        The endpoint named `without` does not count as a receiver.
+        """
         if self.is_complete:
             return []
         unknown = []
@@ -277,7 +282,7 @@ class TenantRouting:
         """Warn about the sources that a change has left without an endpoint."""
         warnings = []
         for source in self.sources.values():
-            unreceived = list(self._unreceived(source))
+            unreceived = list(self._unreceived_warnings(source))
             if unreceived and before._is_received(source):
                 warnings += unreceived
         return warnings
@@ -305,6 +310,7 @@ class TenantRouting:
         """Each source's receivers that are cheap to find: its own endpoints, and a few that take every type."""
         receivers: dict[str, set[str]] = {name: set() for name in self.sources}
         catch_all = [endpoint for endpoint in self._endpoints_naming(None) if ALL in endpoint.event_types]
+        # The (endpoint, source) pairs to check.
         candidates = [(endpoint, self.sources.get(endpoint.source or "")) for endpoint in self.endpoints.values()]
         candidates += product(catch_all[:_MAX_CATCH_ALL_ENDPOINTS], self.sources.values())
         for endpoint, source in candidates:
@@ -317,6 +323,7 @@ class TenantRouting:
         return [endpoint for endpoint in self.endpoints.values() if endpoint.source == source]
 
     def _may_send_to_customers(self, source: SourceRouting) -> bool:
+        """Return whether the source is an organization's application, whose events can go to customers' endpoints."""
         return self.is_organization and source.type_prefix is None
 
     def _is_received(self, source: SourceRouting) -> bool:
@@ -325,7 +332,7 @@ class TenantRouting:
             return True
         return any(endpoint.receives(source, self._solver) for endpoint in self.endpoints.values())
 
-    def _unreceived(self, source: SourceRouting) -> Iterator[str]:
+    def _unreceived_warnings(self, source: SourceRouting) -> Iterator[str]:
         if source.type_prefix != HEARTBEAT_PREFIX and not self._is_received(source):
             if self._endpoints_naming(source.name):
                 remedy = "Check its endpoints' types, filters and states."

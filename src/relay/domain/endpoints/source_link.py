@@ -41,9 +41,13 @@ PROTECTED_FIELDS = (
     "signature",
     "hmac",
 )
-"""The fields that decide what a vendor's signature vouches for, and who sees it. A header can hold the type."""
+"""The fields that decide the content and the recipient of a request with a vendor's signature.
+
+`headers` is among them because a header can hold the event type.
+"""
 
 OTHER_SOURCE = "the event is not from the endpoint's current source"
+"""The reason for not sending a delivery that `may_receive` rejects."""
 
 INHERITED_SCHEME = (
     "A restricted customer chose the source's `hmac` or `secret_header`, so Relay does not sign with your secret. "
@@ -73,11 +77,13 @@ class VendorSecret:
     def may_sign_at(self, config: EndpointConfig) -> bool:
         """Return whether this secret may sign the endpoint's requests.
 
-        An organization's secret may not if a restricted customer chose where they go, which sets `public_only`.
+        An organization's secret must not sign requests to a URL that a restricted customer chose. Such an endpoint has
+        `public_only` set.
         """
         return self.is_customers or not config.public_only
 
     def _keys(self, secret: Secret | None) -> set[str]:
+        """Return the signing keys in a secret. A Stripe secret can be a list of several."""
         if secret is None:
             return set()
         return set(stripe_secrets(secret.expose())) if self.provider == "stripe" else {secret.expose()}
@@ -105,7 +111,10 @@ class UnmarkedPeriod(NamedTuple):
 
 
 def is_from_namesake(period: UnmarkedPeriod | None, received_at: datetime, *, is_marked: bool) -> bool:
-    """Return whether an application sent an event under a vendor source's name. Other sources have no `period`."""
+    """Return whether an event came from an application that shares its name with a vendor source.
+
+    `period` is None unless the source is a vendor's. `is_marked` says whether the event is marked as a vendor's.
+    """
     return period is not None and not is_marked and not period.covers(received_at)
 
 
@@ -123,7 +132,10 @@ def describe_link_change(old: EndpointConfig, new: EndpointConfig) -> Iterator[s
 
 
 def may_receive(endpoint_source: str | None, event_source: str) -> bool:
-    """Return whether an existing delivery can be sent. It may be older than the endpoint's source."""
+    """Return whether an existing delivery can be sent, although the endpoint's `source` may have changed since.
+
+    A test event can always be sent. Its source starts with `EXAMPLE_SOURCE_PREFIX`.
+    """
     return endpoint_source in (None, event_source) or event_source.startswith(EXAMPLE_SOURCE_PREFIX)
 
 
@@ -150,7 +162,9 @@ def with_prefix(patterns: tuple[str, ...], old: str, new: str) -> tuple[str, ...
     def rename(pattern: str) -> str:
         if pattern == f"{old}.{ALL}":
             return ALL
-        is_renamed = len(new) > len(old) and pattern.startswith(f"{new}.")
-        return new + pattern.removeprefix(old) if pattern.startswith(f"{old}.") and not is_renamed else pattern
+        # If `shop` becomes `shop.eu`, the pattern `shop.eu.paid` starts with both prefixes, and stays as it is.
+        has_new_prefix = len(new) > len(old) and pattern.startswith(f"{new}.")
+        needs_renaming = pattern.startswith(f"{old}.") and not has_new_prefix
+        return new + pattern.removeprefix(old) if needs_renaming else pattern
 
     return tuple(dict.fromkeys(map(rename, patterns)))

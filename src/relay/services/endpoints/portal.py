@@ -42,7 +42,7 @@ async def validate_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     if ctx.is_restricted:
         _check_public(ctx, None, config)
         caps = await _load_caps(ctx)
-        # A transport's default rate may exceed the caps.
+        # A transport's default rate may exceed the caps, so use the organization's defaults for omitted fields.
         omitted = {"rate_per_second", "burst"} - new.model_fields_set
         config = replace(config, **{name: getattr(caps.defaults, name) for name in omitted})
         _check_caps(caps, None, config)
@@ -96,7 +96,7 @@ def _changed_by_customer(
     customer: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
 ) -> EndpointConfig:
     """Apply a customer's change. Credentials that it sent in full, instead of masked, become its own."""
-    supplied = set()
+    supplied = set()  # The names of the credentials that the customer sent in full.
     for name, value in (body.headers or {}).items():
         if value != MASK:
             supplied.add(portal.header_field(name))
@@ -109,9 +109,11 @@ def _changed_by_customer(
         if MASK not in body.oauth2.token_url:  # A masked URL keeps a stored credential.
             supplied.add("oauth2")
     elif customer.is_restricted and new.oauth2 not in (None, old.oauth2) and "oauth2" not in customer.owned(old):
+        # The request changes `oauth2`, but keeps a stored secret that the customer does not own.
         detail = "To change oauth2, send the real client secret and params."
         raise invalid([FieldError(pointer("oauth2", "client_secret"), detail)])
-    # A session sees every header of the organization as masked, not only those that look like credentials.
+    # Replace the remaining masks with the stored values. A portal session sees every header of the organization as
+    # masked, not only those that look like credentials.
     stored = {name.lower(): value for name, value in old.headers.items()}
     headers = {name: stored[name.lower()] if value == MASK else value for name, value in new.headers.items()}
     return portal.changed_by_customer(customer, old, replace(new, headers=headers), supplied)
@@ -122,6 +124,7 @@ def _has_masked_secret(oauth2: OAuth2Given) -> bool:
 
 
 async def _load_caps(ctx: Context) -> portal.PortalCaps:
+    """Return the limits on a restricted customer's options, which are its organization's defaults."""
     limits = ctx.deps.limits
     inherited = validation.given_fields(parse_body(EndpointChange, await inherited_defaults(ctx)))
     in_flight = validation.default_in_flight(ctx.deps, adaptive=inherited.get("adaptive_concurrency", False))
@@ -142,6 +145,7 @@ def _check_same_format(expected: EndpointConfig, new: EndpointConfig, body: Endp
 
 
 def _check_public(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
+    """Allow only public addresses in a changed `url` or OAuth token URL, and in the URLs of transport credentials."""
     policy, urls = replace(ctx.deps.egress, public_only=True), portal.changed_urls(old, new)
     if "url" in urls:
         validation.validate_url(ctx, new.transport, new.url, public_only=True)

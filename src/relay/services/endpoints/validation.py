@@ -73,7 +73,7 @@ def validate_new(ctx: Context, body: EndpointNew) -> EndpointConfig:
         "transport": transport,
         "max_in_flight": values.get("max_in_flight") or in_flight,
         "max_in_flight_is_explicit": values.get("max_in_flight") is not None,
-        "headers": _restored(body.headers, {}),
+        "headers": _read_headers(body.headers, {}),
         "tls": read_tls(body.tls, None),
         "transformation": body.transformation and transformation_rules.merge(None, body.transformation),
         "oauth2": read_oauth2(body.oauth2, None, ctx.egress),
@@ -100,7 +100,7 @@ def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
 
 
 def given_credentials(body: EndpointNew | EndpointChange) -> dict[str, Any]:
-    """Return the declared credential objects that a request sets. One that it removes is None."""
+    """Return the transport credentials that a request sets, such as `aws`. One that it removes is None."""
     credentials = {}
     for name, value in body:
         if name in CREDENTIALS and name in body.model_fields_set:
@@ -135,10 +135,12 @@ def validate_change(ctx: Context, transport: str, body: EndpointChange) -> Confi
         changed.setdefault("sign_as_vendor", False)
     if body.url is not None and not _is_masked(transport, body.url):
         changed["url"] = _read_url(ctx, transport, body.url, body).url
-    return partial(_changed, ctx=ctx, body=body, changed=changed)
+    return partial(_apply_change, ctx=ctx, body=body, changed=changed)
 
 
-def _changed(newest: EndpointConfig, ctx: Context, body: EndpointChange, changed: Mapping[str, Any]) -> EndpointConfig:
+def _apply_change(
+    newest: EndpointConfig, ctx: Context, body: EndpointChange, changed: Mapping[str, Any]
+) -> EndpointConfig:
     """Apply a change to the `newest` configuration. Masked values in the request keep the stored ones."""
     values = {**changed, "credentials": read_declared(given_credentials(body), newest.credentials, ctx.egress)}
     if body.url == newest.url:
@@ -146,7 +148,8 @@ def _changed(newest: EndpointConfig, ctx: Context, body: EndpointChange, changed
     elif body.url is not None and _is_masked(newest.transport, body.url):
         values["url"] = restore_url(body.url, newest.url, "url")
     if "headers" in values:
-        values["headers"] = _restored(values["headers"], newest.headers)
+        values["headers"] = _read_headers(values["headers"], newest.headers)
+        # This header holds the user and password from the URL, until a request changes it.
         if values["headers"].get(URL_AUTHORIZATION) != newest.headers.get(URL_AUTHORIZATION):
             values.setdefault("has_url_credentials", False)
     if body.transformation is not None:
@@ -165,7 +168,8 @@ def _changed(newest: EndpointConfig, ctx: Context, body: EndpointChange, changed
 
 
 def has_default_in_flight(deps: ServiceDeps, config: EndpointConfig) -> bool:
-    # Versions up to 0.2.0 did not record whether the limit was explicit, so its value counts too.
+    """Return whether the endpoint uses the default `max_in_flight`, instead of one that a user chose."""
+    # Versions up to 0.2.0 did not record whether the limit was explicit, so also compare its value.
     default = default_in_flight(deps, adaptive=config.adaptive_concurrency)
     return config.max_in_flight == default and not config.max_in_flight_is_explicit
 
@@ -181,6 +185,7 @@ def _is_masked(transport: str, url: str) -> bool:
 
 
 def _require_extra(driver: TransportDriver) -> None:
+    """Reject a transport whose optional dependency, a package extra, is not installed."""
     if driver.extra and find_spec(driver.extra.module) is None:
         detail = f"{driver.label} support is not installed. Install Relay with its `{driver.extra.name}` extra."
         raise invalid_field("transport", detail)
@@ -210,6 +215,7 @@ def _check_config(config: EndpointConfig) -> None:
 
 @contextmanager
 def format_errors() -> Iterator[None]:
+    """Report an invalid option of a custom signature format as a field error."""
     try:
         yield
     except InvalidOption as error:
@@ -225,7 +231,7 @@ def _check_signature_headers(config: EndpointConfig) -> None:
         raise invalid_field("headers", detail)
 
 
-def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
+def _read_headers(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
     """Validate custom headers, after replacing each masked value with the `known` one."""
     try:
         return dict(check_custom_headers(unmask_headers(headers, known)))

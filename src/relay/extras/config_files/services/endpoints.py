@@ -65,8 +65,9 @@ from relay.transports.registry import CREDENTIALS, DRIVERS
 from relay.wording.retries import describe_retries
 
 _SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enabled": True}}
+"""The defaults of the fields inside `transformation`."""
 _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
-"""The fields for which only a new endpoint accepts null. It means the same as omitting the field."""
+"""The fields in which a file's null means the same as omitting the field. A request to change them rejects null."""
 
 
 async def plan_endpoints(
@@ -90,12 +91,12 @@ async def plan_endpoints(
     # New endpoints may exceed `max_endpoints` by the number that are then removed. A tenant that is already over its
     # limit gets no such allowance, because a very large plan can fail between transactions, before its removals.
     replacing = len(pruned) if len(existing) <= (tenant.max_endpoints or 0) else 0
-    patterns = {pattern for event_type in types for pattern in matching_patterns(event_type)}
+    catalog_patterns = {pattern for event_type in types for pattern in matching_patterns(event_type)}
     # Operational events are the ones that Relay itself sends, such as when it disables an endpoint.
-    has_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
-    events = OperationalEvents.ON if has_events else OperationalEvents.OFF
+    has_operational_events = tenant.operational_events or tenant.kind is TenantKind.ORGANIZATION
+    operational_events = OperationalEvents.ON if has_operational_events else OperationalEvents.OFF
     # The name of the endpoint that has each uid. An entry adds its own uid when it is planned.
-    uids = {endpoint.config.uid: name for name, endpoint in existing.items()}
+    name_by_uid = {endpoint.config.uid: name for name, endpoint in existing.items()}
     for name, entry in given.items():
         async with plan.checking("endpoints", name):
             current = existing.get(name)
@@ -111,16 +112,16 @@ async def plan_endpoints(
             else:
                 config = await _plan_creation(ctx, plan, tenant, fields, replacing)
             await verify_credentials(ctx, current.config if current else None, config)
-            if config.uid is not None and uids.setdefault(config.uid, name) != name:
+            if config.uid is not None and name_by_uid.setdefault(config.uid, name) != name:
                 raise service.UidTaken
             plan.proposal.endpoints.append(ProposedEndpoint(current, config))
             plan.endpoints[name] = EndpointRouting.of(config, current.state if current else EndpointState.ACTIVE)
-            warnings = endpoint_warnings(config) + operational_warnings(config, events)
+            warnings = endpoint_warnings(config) + operational_warnings(config, operational_events)
             plan.warnings += (f"{name}: {warning}" for warning in warnings)
             if current is None or current.config.filter != config.filter:
                 plan.warnings += (f"{name}: {warning}" for warning in quoted_number_warnings(config.filter))
             _warn_of_retries(ctx, plan, tenant, current, config, fields)
-            _warn_of_unknown_types(plan, config, patterns)
+            _warn_of_unknown_types(plan, config, catalog_patterns)
     if not prune:
         for name in unlisted:
             async with plan.checking("endpoints", name):
@@ -143,12 +144,14 @@ def _warn_of_unknown_types(plan: Plan, config: EndpointConfig, catalog_patterns:
 def _warn_of_retries(
     ctx: Context, plan: Plan, tenant: TenantConfig, current: Endpoint | None, config: EndpointConfig, entry: Fields
 ) -> None:
-    is_vendors = config.source in plan.vendors if config.source else bool(plan.vendors)
+    """Compare the endpoint's retries with its current ones, or with the defaults if it is new."""
+    # An endpoint without a source can get the events of any of the tenant's vendors.
+    gets_vendor_events = config.source in plan.vendors if config.source else bool(plan.vendors)
     if current is None:
-        before = with_default_retries(ctx, defaults_of(ctx.deps, tenant), config, entry, is_vendors=is_vendors)
+        before = with_default_retries(ctx, defaults_of(ctx.deps, tenant), config, entry, is_vendors=gets_vendor_events)
     else:
         before = current.config
-    warning = check_retries(ctx.deps.limits.retry, before, config, has_vendor_source=is_vendors)
+    warning = check_retries(ctx.deps.limits.retry, before, config, has_vendor_source=gets_vendor_events)
     plan.warnings += (f"{config.name}: {text}" for text in describe_retries(warning))
 
 
@@ -193,10 +196,11 @@ async def _plan_creation(
     secret = validation.read_secret(new)
     # Add the fields that the entry implies: its link, a handler's rules and the tenant's default channels.
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
-    if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
+    source = implied.get("source", config.source)
+    if DRIVERS[config.transport].is_webhook and source in plan.vendors:
         implied |= handlers.new_rules(tenant_handler_defaults(ctx, tenant), fields)
     if "channels" not in fields:
-        implied |= _default_channels(plan, tenant, replace(config, source=implied.get("source", config.source)))
+        implied |= _default_channels(plan, tenant, replace(config, source=source))
     if implied:
         fields = fields | implied
         new, config = _validate_new(ctx, tenant, fields)
@@ -213,7 +217,8 @@ async def _plan_creation(
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
     shown = export_endpoint(config) | MASKED_SECRET
     names = [name for name in fields if name in shown]
-    new = new.model_copy(update={"channels": list(config.channels)})  # The write may not see the planned sources.
+    # Send the channels explicitly. Their default depends on the sources, and the write may not see the planned ones.
+    new = new.model_copy(update={"channels": list(config.channels)})
     create = partial(service.create_endpoint, new=new, replacing=replacing)
     plan.add("create", ("endpoints", config.name), create, diff(None, shown, names))
     return config
@@ -238,7 +243,7 @@ async def _plan_change(
     ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, fields: Fields, *, overlap: float | None
 ) -> EndpointConfig:
     """Plan the changes to an existing endpoint's fields and secret, and return its new configuration."""
-    old, secret = endpoint.config, fields.pop("secret", None)
+    old, secret_text = endpoint.config, fields.pop("secret", None)
     if fields.pop("transport", old.transport) != old.transport:
         raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
     nulls = {name for name in _NULL_IF_OMITTED if fields.get(name) is None}
@@ -248,46 +253,70 @@ async def _plan_change(
     if requested.headers:
         fields["headers"] = _with_plain_values(requested.headers, old)
         requested = parse_body(EndpointChange, fields)
-    validation.check_change(ctx.deps, requested)
-    apply_requested = await portal.validate_change(ctx, endpoint, requested)
-    new = apply_requested(old)
-    new = replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
-    conflict_fixes = links.check_conflicts(plan, fields, old, new)
+    new = await _config_after(ctx, endpoint, requested)
+    conflict_fixes = links.check_conflicts(plan, fields, old, new)  # This may turn off `sign_as_vendor`.
     fields, new = fields | conflict_fixes, replace(new, **conflict_fixes)
-    plan.warnings += (f"{old.name}: {warning}" for warning in unsigned_warnings(old, new))
-    has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
-    warnings = recovery_warnings(EndpointRouting.of(old, endpoint.state), new.channels, has_default=has_default)
-    plan.warnings += (f"{old.name}: {warning}" for warning in warnings)
+    _warn_of_change(plan, tenant, endpoint, new)
     changed_in_export = differing(export_endpoint(old), export_endpoint(new))
-    given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
-    supplied = None if given is None else validation.read_rotation(new, given)
+
+    secret_request = _secret_request(secret_text, overlap)
+    new_secret = None if secret_request is None else validation.read_rotation(new, secret_request)
     links.check_link(plan, fields, old, new)
-    links.check_secret(plan, fields, new, supplied)
-    links.check_signing(plan, old, new, supplied)
-    rotation = None
+    links.check_secret(plan, fields, new, new_secret)
+    links.check_signing(plan, old, new, new_secret)
+
+    # A change of signature format can rotate the secret in the same step. Any other rotation is a separate step.
+    format_rotation = None
     # An export masks credentials, so compare the real values too.
-    names = [name for name in fields if name in changed_in_export or _value(old, name) != _value(new, name)]
-    if names:
-        if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
-            rotation = await _rotation_for_format(ctx, plan, endpoint, new, supplied, overlap)
-        change = _change_request(fields, names)
+    changed = [name for name in fields if name in changed_in_export or _value(old, name) != _value(new, name)]
+    if changed:
+        if {"signature", "hmac"}.intersection(changed) and DRIVERS[old.transport].signs:
+            format_rotation = await _rotation_for_format(ctx, plan, endpoint, new, new_secret, overlap)
+        change = _change_request(fields, changed)
         _warn_of_fixed_limit(ctx, plan, old, new)
+        # The plan also shows these two fields if they change only as a side effect.
         for side_effect in ("max_in_flight", "sign_as_vendor"):
-            if side_effect in changed_in_export and side_effect not in names:
-                names.append(side_effect)
-        write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
-        diffs = _diff_endpoint(old, new, names)
-        if rotation:
+            if side_effect in changed_in_export and side_effect not in changed:
+                changed.append(side_effect)
+        write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=new_secret)
+        diffs = _diff_endpoint(old, new, changed)
+        if format_rotation:
             diffs += diff(MASKED_SECRET, MASKED_SECRET, ["secret"])
         plan.add("change", ("endpoints", old.name), write, diffs)
-    if given and not rotation:
-        await _plan_rotation(ctx, plan, endpoint, new, given)
-    elif rotation and (old.hmac or new.hmac) and not rotation.overlap_seconds:
+    if secret_request and not format_rotation:
+        await _plan_rotation(ctx, plan, endpoint, new, secret_request)
+    elif format_rotation and (old.hmac or new.hmac) and not format_rotation.overlap_seconds:
         plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
     return new
 
 
+async def _config_after(ctx: Context, endpoint: Endpoint, requested: EndpointChange) -> EndpointConfig:
+    """Validate a change, and return the resulting configuration. An equivalent `hmac` does not count as a change."""
+    old = endpoint.config
+    validation.check_change(ctx.deps, requested)
+    apply_requested = await portal.validate_change(ctx, endpoint, requested)
+    new = apply_requested(old)
+    return replace(new, hmac=old.hmac) if is_same_format(old.hmac, new.hmac) else new
+
+
+def _secret_request(secret: object, overlap: float | None) -> SecretGiven | None:
+    """Return the request to set an entry's `secret`, or None if the entry keeps the stored secret."""
+    if secret in (None, MASK):
+        return None
+    return parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
+
+
+def _warn_of_change(plan: Plan, tenant: TenantConfig, endpoint: Endpoint, new: EndpointConfig) -> None:
+    """Warn if the change leaves requests unsigned, or keeps a recovery from sending some skipped events."""
+    old = endpoint.config
+    plan.warnings += (f"{old.name}: {warning}" for warning in unsigned_warnings(old, new))
+    has_default = bool((tenant.endpoint_defaults or {}).get("channels"))
+    warnings = recovery_warnings(EndpointRouting.of(old, endpoint.state), new.channels, has_default=has_default)
+    plan.warnings += (f"{old.name}: {warning}" for warning in warnings)
+
+
 def _warn_of_fixed_limit(ctx: Context, plan: Plan, old: EndpointConfig, new: EndpointConfig) -> None:
+    """Warn if the endpoint turns on adaptive concurrency, but keeps a `max_in_flight` that limits its growth."""
     becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
     if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
         plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
@@ -338,26 +367,31 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     the fields that change along with the endpoint's source, and a handler's rules.
     """
     old, source = endpoint.config, entry.get("source", endpoint.config.source)
-    is_vendors = isinstance(source, str) and source in plan.vendors
-    following = links.following_fields(plan, old, source)
-    current = export_endpoint(old) | following
-    parts = dict(_SCRIPT_DEFAULTS)
-    rules: Fields = {}
-    defaults = default_fields(ctx, tenant, old, entry, is_vendors)
+    has_vendor_source = isinstance(source, str) and source in plan.vendors
+    changed_by_source = links.following_fields(plan, old, source)
+    current = export_endpoint(old) | changed_by_source
+
+    # An omitted field that is not in `defaults` is neither reported nor reset.
+    defaults = default_fields(ctx, tenant, old, entry, has_vendor_source)
     if endpoint.public_key:
         defaults.pop("hmac", None)
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
-        current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
+        current["max_in_flight"] = defaults["max_in_flight"]  # Changing `adaptive_concurrency` updates it.
     if entry.get("source") is None:
         defaults = {name: value for name, value in defaults.items() if name not in links.LINK_FIELDS}
-    if is_vendors and DRIVERS[old.transport].is_webhook:
+
+    nested_defaults = dict(_SCRIPT_DEFAULTS)
+    rules: Fields = {}
+    if has_vendor_source and DRIVERS[old.transport].is_webhook:
         was_handler = is_linked_to_vendor(endpoint) or source == old.source
-        starting = tenant_handler_defaults(ctx, tenant)
-        rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
+        handler_defaults = tenant_handler_defaults(ctx, tenant)
+        rules = handlers.changed_rules(
+            handler_defaults, entry, old, was_handler=was_handler, resets=plan.resets_omitted
+        )
         if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:
-            parts["retry"] = handlers.new_rules(starting, entry)["retry"]
-    resolved = plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts)
-    return following | resolved | rules
+            nested_defaults["retry"] = handlers.new_rules(handler_defaults, entry)["retry"]
+    resolved = plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, nested_defaults)
+    return changed_by_source | resolved | rules
 
 
 def _value(config: EndpointConfig, field: str) -> object:
@@ -378,6 +412,7 @@ def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -
 
 
 def _unmasked(config: EndpointConfig, credential: str) -> Fields:
+    """Return the real values of a transport's credential, such as `aws`, or else those of `oauth2`."""
     if values := config.credentials.get(credential):
         return {**values.plain, **values.secrets}
     return {name: getattr(config.oauth2, name) for name in OAuth2Shown.model_fields}

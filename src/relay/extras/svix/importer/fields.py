@@ -26,7 +26,7 @@ def event_type_fields(item: Json) -> Json:
         "archived": bool(item.get("archived")),
         "deprecated": bool(item.get("deprecated")),
         "schemas": item.get("schemas"),
-        "featureFlags": _as_set(flags),
+        "featureFlags": _sorted_or_none(flags),
         "groupName": item.get("groupName"),
     }
 
@@ -40,8 +40,8 @@ def endpoint_fields(item: Json) -> Json:
         "url": item["url"],
         "description": item.get("description") or "",
         "disabled": bool(item.get("disabled")),
-        "eventTypes": _as_set(item.get("eventTypes") or item.get("filterTypes")),
-        "channels": _as_set(item.get("channels")),
+        "eventTypes": _sorted_or_none(item.get("eventTypes") or item.get("filterTypes")),
+        "channels": _sorted_or_none(item.get("channels")),
         **_common_fields(item),
     }
 
@@ -70,7 +70,10 @@ def without_headers(headers: Json, names: Collection[str]) -> Json:
 
 
 def header_changes(original: Json, copy: Json, different: list[str]) -> Json:
-    """Return the headers to set on the copy, with None for those to remove. Hidden values stay as they are."""
+    """Return the headers to set on the copy, with None for those to remove. Hidden values stay as they are.
+
+    `different` names the original's visible headers that the copy needs.
+    """
     wanted = _header_names(original)
     removed = [name for name in (*copy["headers"], *copy["sensitive"]) if name.lower() not in wanted]
     return dict.fromkeys(removed) | {name: original["headers"][name] for name in different}
@@ -128,6 +131,6 @@ def _header_names(headers: Json) -> set[str]:
     return {name.lower() for name in (*headers["headers"], *headers["sensitive"])}
 
 
-def _as_set(names: list[str] | None) -> list[str] | None:
+def _sorted_or_none(names: list[str] | None) -> list[str] | None:
     """Sort a list, because Svix returns sets in any order."""
     return sorted(names) if names else None

@@ -34,8 +34,9 @@ MAX_HANDLERS = MAX_LIMIT
 class FanOut:
     """The endpoints of one source.
 
-    `endpoints` has the first of the `total`. `is_partial` means that the tenant has more endpoints than were
-    `examined`.
+    `total` counts them, and `endpoints` lists the first few. `examined` is the number of the tenant's endpoints that
+    were checked, and `is_partial` means that it has more. `may_send_to_customers` means that the source is an
+    organization's application, so its events can also go to customers' endpoints.
     """
 
     endpoints: list[EndpointShown]
@@ -54,11 +55,11 @@ class FanOut:
 
 @query()
 async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: int) -> list[FanOut]:
-    """Return up to `limit` endpoints of each source. Failing ones come first, and then the source's own."""
+    """Return up to `limit` endpoints of each source. Failing ones come first, then those linked to the source."""
     if not sources:
         return []
-    subscribers, is_partial = await ctx.deps.endpoints.routing.by_urgency(ctx.tenant, MAX_EXAMINED)
-    matches = await asyncio.to_thread(_match, [routing_of_source(source) for source in sources], subscribers)
+    routing_by_id, is_partial = await ctx.deps.endpoints.routing.by_urgency(ctx.tenant, MAX_EXAMINED)
+    matches = await asyncio.to_thread(_match, [routing_of_source(source) for source in sources], routing_by_id)
     wanted = {endpoint_id for match in matches for endpoint_id in match.endpoints[:limit]}
     loaded = await get_endpoints(ctx.client, list(wanted))
     by_id = {ids.parse(ids.ENDPOINT, endpoint.id): endpoint for endpoint in loaded}
@@ -68,7 +69,7 @@ async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: 
             endpoints=[by_id[endpoint_id] for endpoint_id in match.endpoints[:limit] if endpoint_id in by_id],
             total=len(match.endpoints),
             unreachable=frozenset(ids.write(ids.ENDPOINT, endpoint_id) for endpoint_id in match.unreachable),
-            examined=len(subscribers),
+            examined=len(routing_by_id),
             is_partial=is_partial,
             may_send_to_customers=ctx.caller.is_organization and source.provider is None,
         )
@@ -77,33 +78,33 @@ async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: 
 
 
 class _Match(NamedTuple):
-    """A source's endpoints, and those of them that it cannot reach."""
+    """A source's endpoints. `unreachable` lists those that have this source, but can get none of its events."""
 
     endpoints: list[UUID]
     unreachable: list[UUID]
 
 
-def _match(sources: Sequence[SourceRouting], subscribers: Mapping[UUID, EndpointRouting]) -> list[_Match]:
-    """Return each source's endpoints in the order of `subscribers`. Equal subscriptions are checked once."""
+def _match(sources: Sequence[SourceRouting], routing_by_id: Mapping[UUID, EndpointRouting]) -> list[_Match]:
+    """Return each source's endpoints in the order of `routing_by_id`. Equal subscriptions are checked once."""
     by_subscription: dict[str, list[UUID]] = {}
-    for endpoint_id, subscriber in subscribers.items():
+    for endpoint_id, routing in routing_by_id.items():
         # An endpoint for Relay's own notices would otherwise appear under every application.
-        is_for_notices = all(pattern.startswith(RESERVED_PREFIX) for pattern in subscriber.event_types)
-        if subscriber.source or not is_for_notices:
+        is_for_notices = all(pattern.startswith(RESERVED_PREFIX) for pattern in routing.event_types)
+        if routing.source or not is_for_notices:
             # Endpoints that differ only in their names share a key.
-            subscription = repr(replace(subscriber, name=""))
+            subscription = repr(replace(routing, name=""))
             by_subscription.setdefault(subscription, []).append(endpoint_id)
-    ranks = {endpoint_id: rank for rank, endpoint_id in enumerate(subscribers)}
+    ranks = {endpoint_id: rank for rank, endpoint_id in enumerate(routing_by_id)}
     matches = []
     for source in sources:
         solver = Solver(MAX_STEPS)  # Decides whether a filter can match, within a limit of work.
         reached: list[UUID] = []
         unreachable: list[UUID] = []
         for endpoint_ids in by_subscription.values():
-            subscriber = subscribers[endpoint_ids[0]]
-            if subscriber.receives(source, solver):
+            routing = routing_by_id[endpoint_ids[0]]
+            if routing.receives(source, solver):
                 reached += endpoint_ids
-            elif subscriber.source == source.name:
+            elif routing.source == source.name:
                 unreachable += endpoint_ids
         matches.append(_Match(sorted(reached + unreachable, key=ranks.__getitem__), unreachable))
     return matches
