@@ -60,7 +60,7 @@ def stages(receipt: ReceiptShown) -> tuple[Stage, ...]:
     return (
         _ingest_stage("B1", times.get("receipt_assigned", times.get("checked"))),
         _ingest_stage("B2", times.get("confirmed", times.get("committed"))),
-        _route_stage(receipt, times, dead_by_stage["B3"]),
+        _sending_stage(receipt, times, dead_by_stage["B3"]),
         _final_stage(receipt, times.get("closed"), dead_by_stage["B4"]),
     )
 
@@ -73,7 +73,8 @@ def first_times(receipt: ReceiptShown) -> dict[TimelineWhat, float]:
     return times
 
 
-def _route_stage(receipt: ReceiptShown, times: Mapping[TimelineWhat, float], dead: int) -> Stage:
+def _sending_stage(receipt: ReceiptShown, times: Mapping[TimelineWhat, float], dead: int) -> Stage:
+    """Describe B3. `dead` counts the dead letters that failed at this stage."""
     routed = times.get("routed")
     if receipt["outcome"] == "no_subscribers":
         return Stage("B3", StageStatus.PASSED, "no subscribers", times.get("closed"))
@@ -85,9 +86,9 @@ def _route_stage(receipt: ReceiptShown, times: Mapping[TimelineWhat, float], dea
         return Stage("B3", StageStatus.AHEAD, f"{pending} not delivered", routed)
     if routed is None:
         return Stage("B3", StageStatus.PASSED, "resent", times.get("redriven"))
-    if _is_abandoned(receipt):
+    if _is_all_withdrawn(receipt):
         return Stage("B3", StageStatus.STOPPED, outcome_text(receipt), times.get("closed"))
-    sent = receipt["delivery_count"] - _count_canceled(receipt)
+    sent = receipt["delivery_count"] - _count_unsent(receipt)
     return Stage("B3", StageStatus.PASSED, f"to {count_of(sent, 'endpoint')}", routed)
 
 
@@ -97,35 +98,39 @@ def _ingest_stage(code: str, passed_at_ms: float | None) -> Stage:
     return Stage(code, StageStatus.PASSED, format_duration(passed_at_ms), passed_at_ms)
 
 
-def _final_stage(receipt: ReceiptShown, closed: float | None, dead: int) -> Stage:
-    if _is_abandoned(receipt):
+def _final_stage(receipt: ReceiptShown, closed_at_ms: float | None, dead: int) -> Stage:
+    """Describe B4. `closed_at_ms` is when the receipt closed. `dead` counts the dead letters at this stage."""
+    if _is_all_withdrawn(receipt):
         return Stage("B4", StageStatus.AHEAD, "nothing acked", None)
     if receipt["state"] == "closed":
-        summary = "closed" if closed is None else format_duration(closed)
-        return Stage("B4", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed)
+        summary = "closed" if closed_at_ms is None else format_duration(closed_at_ms)
+        return Stage("B4", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed_at_ms)
     if dead:
         return Stage("B4", StageStatus.STOPPED, f"{dead} dead", None)
     if not receipt["deliveries"]:
         return Stage("B4", StageStatus.AHEAD, "nothing sent", None)
-    canceled = _count_canceled(receipt)
+    canceled = _count_unsent(receipt)
     acked = sum(state_of(delivery) == "delivered" for delivery in receipt["deliveries"])
     return Stage("B4", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count'] - canceled} acked", None)
 
 
-def _count_canceled(receipt: ReceiptShown) -> int:
+def _count_unsent(receipt: ReceiptShown) -> int:
     return sum(map(is_unsent, receipt["deliveries"]))
 
 
-def _is_abandoned(receipt: ReceiptShown) -> bool:
+def _is_all_withdrawn(receipt: ReceiptShown) -> bool:
     """Return whether users or newer events canceled every delivery."""
     withdrawn = sum(map(is_withdrawn, receipt["deliveries"]))
     return withdrawn > 0 and withdrawn == receipt["delivery_count"]
 
 
 def outcome_text(receipt: ReceiptShown) -> str:
-    """Return the outcome, or "" for an open receipt. Name its canceled and replaced deliveries."""
+    """Return the outcome, such as "delivered, 1 canceled", or "" for an open receipt.
+
+    If every delivery was canceled or replaced, return their state instead.
+    """
     outcome = receipt["outcome"] or ""
-    canceled = _count_canceled(receipt)
+    canceled = _count_unsent(receipt)
     if not outcome or not canceled:
         return outcome
     if canceled < receipt["delivery_count"]:
@@ -161,7 +166,10 @@ def is_canceled_by_script(delivery: Delivery) -> bool:
 
 
 def is_withdrawn(delivery: Delivery) -> bool:
-    """Return whether a user canceled the delivery, or a newer event replaced it. It is resent only by name."""
+    """Return whether a user canceled the delivery, or a newer event replaced it.
+
+    A resend includes such a delivery only if the user asks for it explicitly.
+    """
     return is_unsent(delivery) and not is_canceled_by_script(delivery)
 
 
@@ -175,7 +183,10 @@ def state_text(delivery: Delivery) -> str:
 
 
 def entry_labels(receipt: ReceiptShown) -> list[str]:
-    """Return a label for each timeline entry. A script's cancellation is its delivery's last `acked` entry."""
+    """Return a label for each timeline entry.
+
+    The timeline records a script's cancellation as the delivery's last `acked` entry, so that entry gets another label.
+    """
     labels = []
     last_ack_index = {}
     for index, entry in enumerate(receipt["timeline"]):

@@ -3,8 +3,8 @@
 It is a pure function of recorded facts. If deliveries are unacknowledged, it describes the one that most needs
 attention (see `explanations`). The text has no relative times, so it changes only when the facts do.
 
-The `Evidence` has the further facts that only a diagnosis needs. A skipped endpoint is one that got no delivery,
-because it was disabled at the time.
+The `Evidence` has the further facts that only a diagnosis needs. Its `deliveries` are the unacknowledged ones. A
+skipped endpoint is one that got no delivery, because it was disabled at the time.
 """
 
 from __future__ import annotations
@@ -57,6 +57,7 @@ def _diagnosis(code: Code, *sentences: str) -> Diagnosis:
 def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
     """Diagnose an event whose deliveries were all acknowledged or canceled."""
     sent = [delivery for delivery in receipt.deliveries if delivery.state is DeliveryState.DELIVERED]
+    # The text lists the causes in this order: a newer event, a user, a transformation.
     canceled: dict[CanceledBy, list[DeliveryView]] = {cause: [] for cause in reversed(CanceledBy)}
     for delivery in receipt.deliveries:
         if delivery.canceled_by is not None:
@@ -179,18 +180,18 @@ def show_skipped(receipt: ReceiptView, evidence: Evidence) -> SkippedEndpointSho
     if remedy is None:
         return None
     endpoint_id = ids.write(ids.ENDPOINT, endpoint.endpoint_id)
-    # A gateway's clock gives the event its time, and the database's gives the period its start.
+    # `received_at` is from a gateway's clock and `disabled_at` from the database's, so either can be the earlier one.
     since = timestamps.write(min(receipt.received_at, endpoint.disabled_at or receipt.received_at))
     return SkippedEndpointShown(endpoint_id=endpoint_id, name=endpoint.name, remedy=remedy, since=since)
 
 
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
     explained, total = explain_deliveries(receipt, evidence), len(receipt.deliveries)
-    delivery, worst = explained[0]
+    delivery, explanation = explained[0]
     acked = sum(1 for other in receipt.deliveries if other.state is DeliveryState.DELIVERED)
-    return worst.code, join_sentences(
-        f"{worst.verdict.format(delivery.consumer)}: {worst.cause}.",
-        worst.last_try,
-        worst.next_step,
+    return explanation.code, join_sentences(
+        f"{explanation.verdict.format(delivery.consumer)}: {explanation.cause}.",
+        explanation.last_try,
+        explanation.next_step,
         f"Acknowledged deliveries: {acked} of {total}." if total > 1 else "",
     )

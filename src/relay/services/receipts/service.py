@@ -131,17 +131,31 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         source=source,
         delivery_state=params.delivery_state,
     )
-    # A cursor is valid only with the same filter values. Changing how they are written would invalidate issued cursors.
-    state = {"open": "True", "closed": "False"}.get(params.state or "", params.state)
-    bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
-    optional = [params.search, source and f"source={source}", params.subject and f"subject={params.subject}"]
-    optional.append(params.delivery_state and f"delivery_state={params.delivery_state}")
+    bound_to = _cursor_filters(params)
     read_page = _list_page if params.search is None else _search_page
     tenant = await ctx.resolve_tenants(params.tenant)
     async with known_consumer(ctx, params.consumer, tenant if isinstance(tenant, str) else None):
-        page = await read_page(ctx, tenant, params, matching, (*bound_to, *filter(None, optional)))
+        page = await read_page(ctx, tenant, params, matching, bound_to)
     page.incomplete = page.next_cursor is not None and len(page.data) < params.limit
     return page
+
+
+def _cursor_filters(params: ReceiptQuery) -> tuple[str | None, ...]:
+    """Return the filter values that a cursor is bound to. It is valid only in a request with the same values.
+
+    Changing how they are written would invalidate the cursors that were already issued.
+    """
+    state = {"open": "True", "closed": "False"}.get(params.state or "", params.state)
+    values = [state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until)]
+    if params.search:
+        values.append(params.search)
+    if params.source:
+        values.append(f"source={params.source}")
+    if params.subject:
+        values.append(f"subject={params.subject}")
+    if params.delivery_state:
+        values.append(f"delivery_state={params.delivery_state}")
+    return tuple(values)
 
 
 async def _list_page(
@@ -151,14 +165,14 @@ async def _list_page(
     matching: ReceiptFilter,
     bound_to: Sequence[str | None],
 ) -> ReceiptPage:
-    listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paging.Paginator("receipts", paging.BY_ID, bound_to)
+    before = NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     page = await ctx.deps.store(HistoryReader).receipts(
         tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
     )
     return ReceiptPage(
         data=[_show(ctx, receipt) for receipt in page.items],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        next_cursor=None if page.next is None else paginator.write_cursor(page.next),
         searched_to=None,
     )
 
@@ -172,31 +186,31 @@ async def _search_page(
 ) -> ReceiptPage:
     assert params.search is not None, "other lists use _list_page"
     cursors = ctx.deps.search_cursors
-    listing = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
-    start = SearchPosition() if params.cursor is None else listing.read_cursor(params.cursor)
+    paginator = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
+    start = SearchPosition() if params.cursor is None else paginator.read_cursor(params.cursor)
     searched_id = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
     located = None if searched_id is None else await ctx.deps.store(HistoryReader).lookup.by_id(within, searched_id)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
     page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
-    reached = params.since
+    searched_to = params.since
     if page.next is not None:
         # The position is a receipt ID, which encodes a time.
-        searched_to = min(page.next.searched_to, ids.first_at(ctx.deps.runtime.now()))
-        reached = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(searched_to))
+        lowest_id = min(page.next.searched_to, ids.first_at(ctx.deps.runtime.now()))
+        searched_to = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(lowest_id))
     return ReceiptPage(
         data=[
             _show(ctx, receipt).model_copy(update={"match": SearchMatch(**match._asdict())})
             for receipt, match in page.items
         ],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
-        searched_to=timestamps.write_optional(reached),
+        next_cursor=None if page.next is None else paginator.write_cursor(page.next),
+        searched_to=timestamps.write_optional(searched_to),
     )
 
 
 @query(portal=True)
 async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptDetail:
-    return await _diagnosed(ctx, receipt_id)
+    return await _load_detail(ctx, receipt_id)
 
 
 class ExplainedReceipt(NamedTuple):
@@ -218,7 +232,7 @@ async def wait_for_receipt(
     ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[bool]]
 ) -> ReceiptDetail:
     """Return the receipt when it closes or after `seconds`. Raise `Disconnected` if the client disconnects first."""
-    receipt = await _diagnosed(ctx, receipt_id)
+    receipt = await _load_detail(ctx, receipt_id)
     if receipt.outcome is None:
         disconnected = asyncio.ensure_future(until_disconnected())
         try:
@@ -230,7 +244,7 @@ async def wait_for_receipt(
                 raise Disconnected
         finally:
             disconnected.cancel()
-        receipt = await _diagnosed(ctx, receipt_id)
+        receipt = await _load_detail(ctx, receipt_id)
     return receipt
 
 
@@ -255,7 +269,7 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
     if delivery is None:
         raise not_found("delivery")
-    latest = await ctx.deps.receipts.attempts(delivery, MAX_ATTEMPTS + 1)
+    latest = await ctx.deps.receipts.attempts(delivery, MAX_ATTEMPTS + 1)  # An extra one shows that there are more.
     attempts, incomplete = latest[-MAX_ATTEMPTS:], len(latest) > MAX_ATTEMPTS
     event = await ctx.deps.receipts.event_of(ctx.tenant, delivery.receipt_id, delivery.endpoint_id)
     requests, recomputed = await reconstruct_requests(ctx, delivery, event, attempts)
@@ -285,7 +299,7 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
     )
 
 
-async def _diagnosed(ctx: Context, receipt_id: UUID) -> ReceiptDetail:
+async def _load_detail(ctx: Context, receipt_id: UUID) -> ReceiptDetail:
     return _detail(ctx, *await _load(ctx, receipt_id))
 
 
@@ -308,6 +322,7 @@ def _detail(ctx: Context, receipt: ReceiptView, evidence: Evidence) -> ReceiptDe
 
 
 def _show(ctx: Context, receipt: ReceiptView) -> ReceiptShown:
+    """Build a receipt's response. Hide the source's name from a restricted customer, such as a portal session."""
     shown = show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)
     if ctx.is_restricted and ctx.caller.organization and shown.source != TEST_SOURCE:
         # The names of the organization's keys and sources are not the customer's business.

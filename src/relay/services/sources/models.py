@@ -181,7 +181,8 @@ class SourceShown(ResponseModel):
         secret: Secret | None = None,
     ) -> Self:
         """Describe a source to the caller. `secret` is one that Relay has just generated."""
-        fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _source(source)
+        # Start with every field null, because an application's source has no values for the vendor fields.
+        fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _common_fields(source)
         fields |= {"endpoints": [], "warnings": []}
         fields["secret_version"] = source.secret_version
         if source.vendor is not None:
@@ -239,7 +240,7 @@ class SourcePage(ResponseModel):
     next_cursor: str | None
 
 
-def _source(source: SourceRow) -> dict[str, Any]:
+def _common_fields(source: SourceRow) -> dict[str, Any]:
     return {
         "id": ids.write(ids.SOURCE, source.id),
         "tenant": source.tenant,

@@ -50,7 +50,7 @@ class CatalogRow:
 
 @dataclass(frozen=True, slots=True)
 class EventType:
-    """An event type, its catalog entry, and its schema versions in ascending order."""
+    """An event type and its catalog entry. `numbers` has its schema versions in ascending order."""
 
     type: str
     entry: CatalogEntry
@@ -72,7 +72,7 @@ class EventTypeStore:
         Raise `CatalogInherited`, `LimitReached`, `NoSuchTenant` or any error from `decide`.
         """
         async with self._database.transaction() as connection:
-            await _hold_own_entry(connection, tenant, event_type)
+            await _lock_own_entry(connection, tenant, event_type)
             before = await on(connection).fetch_one("get_catalog_entry", tenant, event_type)
             entry = decide(None if before is None else _catalog_row(before).entry)
             row = await on(connection).fetch_one(
@@ -89,19 +89,19 @@ class EventTypeStore:
     async def remove(self, tenant: str, event_type: str, author: AuditActor) -> bool:
         """Remove an entry, and return whether it existed. Raise `CatalogInherited` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
-            await _hold_own_entry(connection, tenant, event_type)
+            await _lock_own_entry(connection, tenant, event_type)
             if await on(connection).fetch_value("delete_event_type", tenant, event_type) is None:
                 return False
             await audit.append(connection, author, tenant, AuditAction.EVENT_TYPE_REMOVE, event_type, name=event_type)
         return True
 
     async def get(self, tenant: str, event_type: str) -> EventType | None:
-        found = await self._list(tenant, event_type, "", 1)
+        found = await self._list(tenant, start=event_type, skipped="", limit=1)
         return found[0] if found and found[0].type == event_type else None
 
     async def page(self, tenant: str, *, after: str, limit: int) -> list[EventType]:
         """List the event types that have a catalog entry or a schema, starting after `after`."""
-        return await self._list(tenant, after, after, limit)
+        return await self._list(tenant, start=after, skipped=after, limit=limit)
 
     async def entry(self, organization: str, event_type: str) -> CatalogRow | None:
         """Return an entry with all of its fields. `get` and `page` omit most of those that only Svix has."""
@@ -149,7 +149,7 @@ class EventTypeStore:
         ]
 
 
-async def _hold_own_entry(connection: Connection, tenant: str, event_type: str) -> None:
+async def _lock_own_entry(connection: Connection, tenant: str, event_type: str) -> None:
     """Lock an entry for a change. Raise `CatalogInherited` if the tenant only inherits its catalog."""
     await hold_tenant(connection, tenant)
     if await on(connection).fetch_value("catalog_owner", tenant) != tenant:

@@ -22,7 +22,9 @@ from relay.store.db.filters import endpoints_named
 
 _FIRST_ID = UUID(int=0)
 _CLOCK_MARGIN = timedelta(minutes=5)  # A delivery's id has the gateway's time, and an attempt has the database's.
-_DELIVERY_PAGES = 20  # Each read sorts the deliveries from before the period, so it takes many ids at once.
+# How many pages of delivery IDs one query reads. It is large, because each query sorts the deliveries that were created
+# before the export's period.
+_DELIVERY_PAGES = 20
 
 
 class ExportedAttempt(NamedTuple):
@@ -59,7 +61,7 @@ class ExportReader:
 
     async def has_endpoint(self, scope: str | AllTenants, endpoint: UUID) -> bool:
         tenant = scope.organization if isinstance(scope, AllTenants) else scope
-        return bool(await self._in_turn("export_endpoint", endpoint, tenant, isinstance(scope, AllTenants)))
+        return bool(await self._fetch_in_turn("export_endpoint", endpoint, tenant, isinstance(scope, AllTenants)))
 
     async def endpoints_named(self, tenant: str, name: str) -> list[UUID] | None:
         """Return the current and removed endpoints with that name. Raise `UnknownConsumer` if there are none."""
@@ -68,15 +70,20 @@ class ExportReader:
     async def attempts(
         self, scope: str | AllTenants, only: list[UUID] | None, since: datetime, until: datetime
     ) -> AsyncIterator[list[ExportedAttempt]]:
-        """Yield pages of attempts, some of them empty. The caller has checked that `only` has endpoints in `scope`."""
+        """Yield pages of attempts, some of them empty.
+
+        `only` limits the export to these endpoints. The caller must have checked that they are in `scope`.
+        """
         async for endpoints in self._endpoints(scope, only):
             async for deliveries in self._deliveries(endpoints, since, until):
                 async for rows in self._children("export_attempts", deliveries, {"at": ids.EPOCH}, since, until):
                     yield read_rows(rows, ExportedAttempt)
 
     async def _deliveries(self, endpoints: list[UUID], since: datetime, until: datetime) -> AsyncIterator[list[UUID]]:
+        """Yield pages of the IDs of the deliveries that may have an attempt in the period."""
         earliest = max(since, ids.EPOCH) - _CLOCK_MARGIN
-        period = (ids.first_at(earliest), ids.first_at(until + _CLOCK_MARGIN), earliest, until)
+        from_id, before_id = ids.first_at(earliest), ids.first_at(until + _CLOCK_MARGIN)
+        period = (from_id, before_id, earliest, until)
         after = {"id": _FIRST_ID}
         async for rows in self._children("export_deliveries", endpoints, after, *period, pages=_DELIVERY_PAGES):
             # Yield one page even if there are no rows.
@@ -97,9 +104,9 @@ class ExportReader:
             return
         if scope.organization is not None:
             yield [scope.organization]
-        listing = ("export_tenants",) if scope.organization is None else ("export_customers", scope.organization)
+        query = ("export_tenants",) if scope.organization is None else ("export_customers", scope.organization)
         after = ""
-        while rows := await self._in_turn(*listing, after, self._page_size):
+        while rows := await self._fetch_in_turn(*query, after, self._page_size):
             yield [row["id"] for row in rows]
             after = rows[-1]["id"]
 
@@ -111,15 +118,16 @@ class ExportReader:
         `after` maps the columns that order a parent's rows to their lowest values. Each query reads `pages` pages.
         """
         while True:
-            rows = await self._in_turn(statement, parents, *after.values(), *filters, pages * self._page_size)
+            rows = await self._fetch_in_turn(statement, parents, *after.values(), *filters, pages * self._page_size)
             yield rows
             if len(rows) < pages * self._page_size:
                 return
             last = rows[-1]
-            parents = parents[last["n"] - 1 :]  # `n` is the position of the row's parent, starting at 1.
+            # Continue with the last row's parent. `n` is its position in `parents`, starting at 1.
+            parents = parents[last["n"] - 1 :]
             after = {column: last[column] for column in after}
 
-    async def _in_turn(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+    async def _fetch_in_turn(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
         async with self._turn:
             return await self._database.fetch(statement, *arguments)
 

@@ -28,17 +28,20 @@ Reported = Mapping[UUID, datetime | None]
 def read_memory(memory: Memory, failures: Reported, dead_letters: Reported, now: datetime) -> Memory:
     """Return the memory as corrected by the columns `reported` (`failures`) and `reported_dead_letters`."""
     reports = dict(memory.reports)
+    # End the open reports about endpoints that `reported` no longer lists.
     for endpoint, report in _open_reports(memory, Topic.ENDPOINT):
         if endpoint not in failures:
             reports[Topic.ENDPOINT.key(endpoint)] = replace(report, ended_at=now)
+    # Open or update a report for each endpoint that it lists.
     for endpoint, disabled_at in failures.items():
         key = Topic.ENDPOINT.key(endpoint)
         kind = Kind.ENDPOINT_DISABLED if disabled_at else Kind.ENDPOINT_FAILING
-        reports[key] = replace(memory.open_report(key) or Report(kind, None, now), latest=disabled_at)
+        reports[key] = replace(memory.open_report(key) or Report(kind, since=None, sent_at=now), latest=disabled_at)
+    # Open a report for each endpoint with a recent dead letter, unless one is open.
     for endpoint, dead_at in dead_letters.items():
         key = Topic.DEAD_LETTERS.key(endpoint)
         if dead_at is not None and dead_at > now - MEMORY_TIME and memory.open_report(key) is None:
-            reports[key] = Report(Kind.DEAD_LETTERS, None, dead_at, dead_at)
+            reports[key] = Report(Kind.DEAD_LETTERS, since=None, sent_at=dead_at, latest=dead_at)
     return replace(memory, reports=reports)
 
 
@@ -51,7 +54,7 @@ def stored_form(memory: Memory) -> dict[str, object]:
 
 
 def write_memory(memory: Memory) -> tuple[Reported, Reported]:
-    """Return the reported failures and dead letters."""
+    """Return the values of the columns `reported` and `reported_dead_letters`."""
     return (
         {endpoint: report.latest for endpoint, report in _open_reports(memory, Topic.ENDPOINT)},
         {endpoint: report.latest for endpoint, report in _open_reports(memory, Topic.DEAD_LETTERS)},
@@ -60,6 +63,6 @@ def write_memory(memory: Memory) -> tuple[Reported, Reported]:
 
 def _open_reports(memory: Memory, topic: Topic) -> Iterator[tuple[UUID, Report]]:
     for key, report in memory.reports.items():
-        start, _, subject = key.partition(":")
-        if start == topic and report.ended_at is None:
+        key_topic, _, subject = key.partition(":")
+        if key_topic == topic and report.ended_at is None:
             yield UUID(subject), report

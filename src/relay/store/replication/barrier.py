@@ -8,8 +8,8 @@ While the quorum is unavailable, repeated barriers detect when it returns. A bar
 With a quorum of 1, Relay does not count standbys. If the server has synchronous standbys, the barrier alone decides, so
 earlier commits get the guarantee of the server's own `synchronous_commit`.
 
-A commit is identified with its server's PostgreSQL timeline, which a failover changes. With a quorum of 1, the server's
-epoch takes that role: its start time, which a restart or a failover changes.
+A failover can lose a commit, so a caller passes the PostgreSQL timeline of its commit, which a failover changes. With a
+quorum of 1, it passes the server's epoch instead. That is the start time, which a restart or a failover changes.
 """
 
 from __future__ import annotations
@@ -94,7 +94,7 @@ class QuorumBarrier:
     """Waits until commits have reached enough standbys. Use it inside `async with barrier.running():`.
 
     `quorum` is the number of servers that must have a commit, including the primary. `seconds` is each caller's
-    timeout. Concurrent callers share one check.
+    timeout. `longest_seconds` is the time limit for one check, and `watch_seconds` for the polling that starts it.
     """
 
     def __init__(
@@ -117,6 +117,7 @@ class QuorumBarrier:
         self._emit = emit
         self._waiting: list[_Waiter] = []
         self._wakeup = asyncio.Event()
+        # When the quorum became unavailable, or None while it is available.
         self._missing_since: float | None = None
         self._barrier_pid: int | None = None  # The backend process whose commit is waiting for standbys.
         self.unavailable_reason: str | None = None
@@ -230,7 +231,7 @@ class QuorumBarrier:
             self._wait_again(waiters)
             return
         self._mark_quorum_regained()
-        # A server that has restarted or taken over since a commit may lack it.
+        # Confirm only commits from the current epoch. A restart or a failover may have lost earlier ones.
         self._settle([waiter for waiter in waiters if waiter.timeline == epoch], confirmed=True)
         self._settle(waiters, confirmed=False)
 
@@ -294,10 +295,10 @@ class QuorumBarrier:
             self.standby_setting, self.names = status.settings.standby_names, status.listed.names
         else:
             self.standby_setting = None
-        known = Durability(self._quorum, 1 + len(status.listed.names))
-        if known != self.durability:
-            self.durability = known
-            self._emit(DurabilityKnown(*known))
+        durability = Durability(self._quorum, 1 + len(status.listed.names))  # The primary and its standbys.
+        if durability != self.durability:
+            self.durability = durability
+            self._emit(DurabilityKnown(*durability))
 
     def _mark_quorum_lost(self, reason: str) -> None:
         if self._missing_since is None:
@@ -326,6 +327,7 @@ class QuorumBarrier:
 
     @staticmethod
     def _settle(waiters: list[_Waiter], *, confirmed: bool) -> None:
+        """Give this result to the waiters that have none yet."""
         for waiter in waiters:
             if not waiter.result.done():
                 waiter.result.set_result(confirmed)

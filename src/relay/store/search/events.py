@@ -2,7 +2,7 @@
 
 A search runs in passes, each of which reads events newest first, one window (batch) at a time:
 
-1. `RECENT` returns every match, for as long as its pages fill. The other passes then cover the older events.
+1. `RECENT` returns every match. It ends when its windows fail to fill a page. The other passes cover the older events.
 2. `RECEIPT`, `EVENT_ID` and `SUBJECT` look up the text as an exact ID or subject.
 3. `WORDS` reads the ranges in which the word index has all of the text's whole words.
 4. `REST` reads every event. It returns the remaining matches, including whole words that the index lacks.
@@ -70,8 +70,8 @@ class SearchPosition(NamedTuple):
         return self.before if self.current in (SearchPass.RECENT, SearchPass.REST) else self.split
 
     def to_bytes(self) -> bytes:
-        """Encode the position. In the first pass, it is the same as any other list's."""
-        if not self.current:
+        """Encode the position. In the first pass, it is only a receipt ID, as in a list without a search."""
+        if self.current == SearchPass.RECENT:
             return self.before.bytes
         last_byte = self.current | self.found_words << 7  # The pass, with `found_words` in the highest bit.
         return self.before.bytes + self.split.bytes + bytes([last_byte])
@@ -97,7 +97,7 @@ class EventSearch:
     async def page(
         self, query: Query, start: SearchPosition, *, limit: int, deliveries: int
     ) -> Page[tuple[ReceiptView, Match], SearchPosition]:
-        """Return the next matches, newest first. Raise `UnknownConsumer` as a list does."""
+        """Return the next matches, newest first. Raise `UnknownConsumer` if the filter names an unknown endpoint."""
         if query.filters.until:
             start = start._replace(before=min(start.before, ids.first_at(query.filters.until)))
         clock = asyncio.get_running_loop().time
@@ -106,11 +106,11 @@ class EventSearch:
             matcher = await Matcher.prepare(self._database, query, start.before)
         walk = _Walk(self._database, query, matcher, self._limits, start, limit)
         while True:
-            async with self._turn(self._large_turns if walk.large else self._turns, query.caller):
+            async with self._turn(self._large_turns if walk.large_events else self._turns, query.caller):
                 await walk.step()
-                if walk.large:
+                if walk.large_events:
                     continue
-                if walk.is_page_ready or (walk.at.current is not SearchPass.RECENT and clock() >= deadline):
+                if walk.is_page_ready or (walk.position.current is not SearchPass.RECENT and clock() >= deadline):
                     return await walk.page(deliveries)
 
     @asynccontextmanager
@@ -127,7 +127,7 @@ class EventSearch:
 
 
 class _Walk:
-    """The progress of one page."""
+    """The state of a search while it fills one page."""
 
     def __init__(
         self,
@@ -138,72 +138,79 @@ class _Walk:
         start: SearchPosition,
         limit: int,
     ) -> None:
-        self.at = start
+        self.position = start
         self.is_page_ready = False
         # The current window's large payloads, which the next step examines.
-        self.large: list[Candidate] = []
+        self.large_events: list[Candidate] = []
         self._database = database
         self._query = query
         self._matcher = matcher
         self._limits = limits
         self._limit = limit
-        self._first = ids.first_at(query.filters.since) if query.filters.since else OLDEST
+        self._lowest_id = ids.first_at(query.filters.since) if query.filters.since else OLDEST
+        # The sizes of the windows that the first pass may still read for this page.
         self._windows = deque(limits.windows if start.current is SearchPass.RECENT else ())
         # The parts of the current pass that remain to be read, down to `_planned_to`.
         self._ranges: deque[IdRange] = deque()
-        self._planned_to = self._first
+        self._planned_to = self._lowest_id
+        # The matches so far, each with the position that follows it. One more than `limit` shows that the page is full.
         self._found: list[tuple[SearchPosition, Match]] = []
         self._is_finished = False
 
     async def step(self) -> None:
         """Examine the next window, or the large payloads of the current one."""
-        if self.large:
-            await self._collect(self.large)
-            self.large = []
+        if self.large_events:
+            await self._collect(self.large_events)
+            self.large_events = []
         else:
             await self._read_window()
-        if self.large:
+        if self.large_events:
             return
         if len(self._found) > self._limit:
             # Order the matches by pass, and newest first within a pass.
             self._found.sort(key=lambda found: (found[0].current, -found[0].before.int))
             del self._found[self._limit :]
-            self.at, self.is_page_ready = self._found[-1][0], True
+            self.position, self.is_page_ready = self._found[-1][0], True
         else:
             self._advance(self._ranges[0].end if self._ranges else self._planned_to)
 
     async def _read_window(self) -> None:
+        """Examine the newest unread events of the current pass, and set the large payloads aside."""
         filters = self._filters()
         if not self._ranges:
-            ranges, self._planned_to = await self._plan() if filters else ([], self._first)
-            self._ranges.extend(ranges)
+            if filters:
+                ranges, self._planned_to = await self._plan()
+                self._ranges.extend(ranges)
+            else:
+                self._planned_to = self._lowest_id
         if filters and self._ranges:
             within = self._ranges.popleft()
-            events = self._windows.popleft() if self._windows else self._limits.windows[-1]
-            candidates, floor = await self._matcher.candidates(filters, within, events, self._limits.window_bytes)
+            size = self._windows.popleft() if self._windows else self._limits.windows[-1]
+            candidates, read_to = await self._matcher.candidates(filters, within, size, self._limits.window_bytes)
             await self._collect([event for event in candidates if event.size <= LARGE_BYTES])
-            self.large = [event for event in candidates if event.size > LARGE_BYTES]
-            if floor > within.first:
-                self._ranges.appendleft(IdRange(within.first, floor))
+            self.large_events = [event for event in candidates if event.size > LARGE_BYTES]
+            if read_to > within.first:
+                self._ranges.appendleft(IdRange(within.first, read_to))
 
     def _advance(self, before: UUID) -> None:
         """Continue below `before`. If that ends the current pass, start the next one or finish the search."""
-        current, split = self.at.current, self.at.split
-        if before > self._first:
-            self.at = self.at._replace(before=before)
-            if current is SearchPass.RECENT and not self._windows:
-                self.at = SearchPosition(before, SearchPass.RECEIPT, before)
+        current, split = self.position.current, self.position.split
+        if before > self._lowest_id:
+            self.position = self.position._replace(before=before)
+            if current is SearchPass.RECENT and not self._windows:  # The first pass did not fill the page.
+                self.position = SearchPosition(before, SearchPass.RECEIPT, split=before)
                 self._ranges.clear()
         elif current in (SearchPass.RECENT, SearchPass.REST):
             self._is_finished = self.is_page_ready = True
         else:
-            self.at = self.at._replace(before=split, current=SearchPass(current + 1))
-            self.is_page_ready = self.at.current is SearchPass.REST and bool(self._found)
+            self.position = self.position._replace(before=split, current=SearchPass(current + 1))
+            # The last pass reads every event, so return any matches before it starts.
+            self.is_page_ready = self.position.current is SearchPass.REST and bool(self._found)
 
     def _filters(self) -> ReceiptFilter | None:
         """Return the filters of the current pass, or None if it can find nothing."""
         query, filters = self._query, self._query.filters
-        match self.at.current:
+        match self.position.current:
             case SearchPass.RECEIPT if query.receipt is None:
                 return None
             case SearchPass.EVENT_ID:
@@ -218,50 +225,52 @@ class _Walk:
 
     async def _plan(self) -> tuple[list[IdRange], UUID]:
         """Return the ranges that the current pass must read next, and the lowest ID that this plan covers."""
-        within = IdRange(self._first, self.at.before)
-        if self.at.current is SearchPass.WORDS:
-            return await self._likely(within)
-        if self.at.current is SearchPass.RECEIPT and self._query.receipt is not None:
+        within = IdRange(self._lowest_id, self.position.before)
+        if self.position.current is SearchPass.WORDS:
+            return await self._indexed_ranges(within)
+        if self.position.current is SearchPass.RECEIPT and self._query.receipt is not None:
             around = millisecond_of(self._query.receipt)
             within = IdRange(max(within.first, around.first), min(within.end, around.end))
-        return [within], self._first
+        return [within], self._lowest_id
 
-    async def _likely(self, within: IdRange) -> tuple[list[IdRange], UUID]:
+    async def _indexed_ranges(self, within: IdRange) -> tuple[list[IdRange], UUID]:
         """Return the ranges in which the word index allows a match, and the lowest ID covered."""
         return await likely_ranges(self._database, self._matcher.text.words, self._matcher.owner, within)
 
     async def _collect(self, candidates: list[Candidate]) -> None:
         """Keep the candidates that match and belong to the current pass."""
-        current, checked_to = self.at.current, NEWEST
-        likely: list[IdRange] = []
+        current = self.position.current
+        # The ranges that the word index selects for `WORDS`. They are loaded on demand, down to `checked_to`.
+        indexed_ranges: list[IdRange] = []
+        checked_to = NEWEST
         for event in candidates:
-            # A large payload can be newer than the matches that filled the page.
-            if len(self._found) > self._limit and not self.large:
+            # Stop once the page is full, but examine every large payload. It can be newer than the matches so far.
+            if len(self._found) > self._limit and not self.large_events:
                 return
             if (found := await self._matcher.match(event)) is None:
                 continue
-            its_pass, match = found
+            event_pass, match = found
             receipt = event.receipt_id
-            if current is its_pass is SearchPass.WORDS:
-                self.at = self.at._replace(found_words=True)
-            if current is SearchPass.REST and its_pass is SearchPass.WORDS:
-                # `WORDS` has returned this event only if the index led there. Otherwise, this pass must.
-                if self.at.found_words and receipt < checked_to:
+            if current is event_pass is SearchPass.WORDS:
+                self.position = self.position._replace(found_words=True)
+            if current is SearchPass.REST and event_pass is SearchPass.WORDS:
+                # `WORDS` returned this event only if it is in one of those ranges. Otherwise, `REST` must return it.
+                if self.position.found_words and receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
-                    likely, checked_to = await self._likely(remaining)
-                if not any(id_range.first <= receipt < id_range.end for id_range in likely):
-                    its_pass = SearchPass.REST
-            if current in (SearchPass.RECENT, its_pass):
-                self._found.append((self.at._replace(before=receipt), match))
+                    indexed_ranges, checked_to = await self._indexed_ranges(remaining)
+                if not any(id_range.first <= receipt < id_range.end for id_range in indexed_ranges):
+                    event_pass = SearchPass.REST
+            if current in (SearchPass.RECENT, event_pass):
+                self._found.append((self.position._replace(before=receipt), match))
 
     async def page(self, deliveries: int) -> Page[tuple[ReceiptView, Match], SearchPosition]:
         matches = {position.before: match for position, match in self._found}
         async with self._database.snapshot() as connection:
             receipts = await load_receipts(connection, self._matcher.scope.tenants, list(matches), deliveries)
-        # An event may have been erased since it matched.
+        # An event may have been erased since it matched. It is then kept only if its ID matched.
         kept = []
         for receipt in receipts:
             match = matches[receipt.id]
             if receipt.erased_at is None or match.field == "event_id":
                 kept.append((receipt, match))
-        return Page(tuple(kept), None if self._is_finished else self.at)
+        return Page(tuple(kept), None if self._is_finished else self.position)

@@ -1,4 +1,4 @@
-"""Read and remove sources of both kinds, and create, change and rotate those of applications.
+"""Read and remove application and vendor sources. Create, change and rotate application sources.
 
 `relay.store.sources.vendors` writes vendor sources. A source is a credential, so its changes follow the rules in
 `relay.store.auth.credentials`.
@@ -51,7 +51,10 @@ _ACTIVITY_PARAMETERS = {
 
 
 class WaitingEvents(NamedTuple):
-    """The undelivered events that a source's secret will sign. `dead` of them are dead letters."""
+    """Counts of the undelivered events that a source's secret will sign.
+
+    `dead` counts the dead letters among them. `is_complete` is false if the count stopped at its limit.
+    """
 
     events: int
     dead: int
@@ -96,7 +99,7 @@ class SourceStore:
         `NameTaken` or `OperatorRequired` on failure.
         """
         async with self._credentials.change_transaction(tenant, credentials_version) as connection:
-            if await on(connection).fetch_value("is_open"):
+            if await on(connection).fetch_value("is_open"):  # No tenant has a credential yet.
                 raise AdminKeyRequired
             await _check_certificate_subject(connection, config.certificate_subject, is_operator=is_operator)
             sha256, encrypted_id = await self._store_secret(connection, config.auth, secret, secret_id)
@@ -128,7 +131,10 @@ class SourceStore:
         return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self._vault)
 
     async def source_replaced_at(self, tenant: str, name: str) -> datetime | None:
-        """Return the time before which another account's secret accepted the source's events, if there is one."""
+        """Return when the source's name last passed to the secret of another vendor account, or None if it never did.
+
+        Earlier events may be the other account's, so the new secret must not sign them.
+        """
         replaced_at: datetime | None = await self._database.fetch_value("source_replaced_at", tenant, name)
         return replaced_at
 
@@ -207,7 +213,8 @@ class SourceStore:
                 "has_keys_of_source", tenant, source_id
             ):
                 raise SourceHasKeys
-            stored = await self._store_secret(connection, desired.auth, secret if has_new_secret else None, secret_id)
+            new_secret = secret if has_new_secret else None
+            sha256, encrypted_id = await self._store_secret(connection, desired.auth, new_secret, secret_id)
             row = await write_unique(
                 connection,
                 "change_source",
@@ -216,7 +223,8 @@ class SourceStore:
                 [str(proof) for proof in desired.auth],
                 desired.certificate_subject,
                 has_new_secret,
-                *stored,
+                sha256,
+                encrypted_id,
                 desired.type_from,
             )
             subject = ids.write(ids.SOURCE, source_id)
@@ -288,6 +296,7 @@ class SourceStore:
 
 
 async def _check_certificate_subject(connection: Connection, subject: str | None, *, is_operator: bool) -> None:
+    """Require an operator to set a subject if the installation is shared, which means that it has several tenants."""
     if subject is not None and not is_operator and await on(connection).fetch_value("is_shared"):
         raise OperatorRequired
     if subject is not None and not current_shared():
