@@ -55,6 +55,7 @@ def log_notice(text: str) -> None:
 
 
 def worker_environment(command_line: Mapping[str, str], used: Collection[str] = ALL) -> dict[str, str]:
+    """Return the environment without the settings that are not `used`, overridden by those from the command line."""
     return {**without_unused(os.environ, used), **command_line}
 
 

@@ -68,23 +68,27 @@ def shared_descriptors(fds: Iterable[int]) -> set[int]:
     seen: set[int] = set()
     repeated: set[int] = set()
     for fd in fds:
-        (repeated if fd in seen else seen).add(fd)
+        if fd in seen:
+            repeated.add(fd)
+        else:
+            seen.add(fd)
     return repeated
 
 
 def bytes_transferred(curl: pycurl.Curl, fd: int, events: int, *, exclusive: bool) -> int:
     """Return a count that changes whenever the transfer sends or receives data.
 
-    If the transfer has the connection to itself (`exclusive`), the count comes from the kernel, or else includes
-    the socket's `events`, because libcurl counts only complete header lines. Otherwise it comes from libcurl.
+    If the transfer has the connection to itself (`exclusive`), use the kernel's counters. If they are unavailable or
+    the connection is shared, use libcurl's. libcurl counts only complete header lines, so for an exclusive connection
+    add `events`, the number of times that the socket has been ready.
     """
     if exclusive and fd >= 0:
         counters = tcp_counters(fd)
         if counters is not None:
             return sum(counters)
     getinfo = curl.getinfo
-    stream: int = getinfo(pycurl.SIZE_UPLOAD_T) + getinfo(pycurl.SIZE_DOWNLOAD_T) + getinfo(pycurl.HEADER_SIZE)
-    return stream + events if exclusive else stream
+    curl_bytes: int = getinfo(pycurl.SIZE_UPLOAD_T) + getinfo(pycurl.SIZE_DOWNLOAD_T) + getinfo(pycurl.HEADER_SIZE)
+    return curl_bytes + events if exclusive else curl_bytes
 
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
@@ -92,4 +96,7 @@ def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
     if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _HTTP1_VERSIONS:
         return None
     counters = tcp_counters(fd)
-    return None if counters is None else counters[1]
+    if counters is None:
+        return None
+    _, received = counters
+    return received

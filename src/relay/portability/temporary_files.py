@@ -16,6 +16,7 @@ def disk_directory(usual: Sequence[str] = _USUAL, mounts: Path = _MOUNTS) -> str
         lines = mounts.read_bytes().splitlines()
     except OSError:  # Only Linux has this file.
         lines = []
+    # The device numbers of the in-memory file systems, such as b"0:25".
     in_memory = set()
     for line in lines:
         if b" - tmpfs " in line or b" - ramfs " in line:

@@ -36,7 +36,7 @@ def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
 
 
 def create_notifier(settings: Settings, stores: NoticeStores, runtime: Runtime, emit: Listener) -> Notifier:
-    """Raise `CannotRun` if email is configured and RELAY_CA_FILE is unusable."""
+    """Build the notifier. Raise `CannotRun` if email is configured and RELAY_CA_FILE is unusable."""
     mailer = None
     if settings.smtp_url is not None and settings.email_from is not None:
         mailer = smtp.Mailer(smtp.SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))

@@ -16,9 +16,8 @@ def restore_document(restore: Restore) -> dict[str, str | int]:
 
 
 def describe_restore(restore: Restore) -> str:
-    return "events accepted from {since} to {until} may be missing; positions resumed at {resumed_at}".format_map(
-        restore_document(restore)
-    )
+    since, until = timestamps.write(restore.since), timestamps.write(restore.until)
+    return f"events accepted from {since} to {until} may be missing; positions resumed at {restore.resumed_at}"
 
 
 def show_restore(streams: Streams, restore: Restore) -> None:

@@ -80,6 +80,7 @@ class Maintenance:
         is_recorder_stalled: Callable[[], bool],
         on_dispatcher_count: Callable[[int], None] | None,
     ) -> dict[Loop, LoopBody]:
+        """Return the task of each loop that `config.maintenance` enables. `process` is this dispatcher's ID."""
         bodies: dict[Loop, LoopBody] = {Loop.POLLER: self._poller.run, Loop.SEQUENCER: self.sequencer.run}
         for loop in self._declare(process, is_recorder_stalled, on_dispatcher_count):
             bodies[loop.label] = self.body(loop)
@@ -109,9 +110,9 @@ class Maintenance:
         )
         yield MaintenanceLoop(Loop.EXPIRER, expire.step, expiry.INTERVAL_SECONDS, expiry.MAX_INTERVAL_SECONDS)
 
-        kinds = jobs.job_steps(stores.housekeeping, runtime.entropy)
+        job_steps = jobs.job_steps(stores.housekeeping, runtime.entropy)
         for label in (Loop.REPLAYER, Loop.ERASER):
-            advance = jobs.JobRunner(label, kinds, self._on_queued, runtime, emit)
+            advance = jobs.JobRunner(label, job_steps, self._on_queued, runtime, emit)
             yield MaintenanceLoop(label, advance.step, jobs.INTERVAL_SECONDS)
 
         retention = Retention(stores.retention)

@@ -63,7 +63,7 @@ PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
 RELAXED_PACE_SECONDS = 0.050
-"""The same, if every outcome is a success that nothing is waiting for."""
+"""The longer interval that applies if every outcome is a success that nothing is waiting for."""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -79,6 +79,7 @@ class PendingRelease:
     `error` describes an internal failure. If `dead_reason` is also set, the deliveries are dead-lettered.
     """
 
+    # Each lease is a delivery ID and its lease token.
     leases: tuple[tuple[UUID, UUID], ...]
     reason: HandBackReason
     delay_seconds: float
@@ -113,6 +114,7 @@ class Recorder:
     ) -> None:
         """`is_awaited` returns whether deliveries may be waiting for successes to be recorded, as ordered ones do."""
         self._is_awaited = is_awaited
+        # Ends the wait for `RELAXED_PACE_SECONDS` early.
         self._urgent = Wakeup(runtime.monotonic)
         self._on_recorded = on_recorded
         self._queue = queue
@@ -148,6 +150,7 @@ class Recorder:
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
         self._outcomes.append(build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
+        # `control` is the instruction in the response's `webhook-delivery` header.
         is_plain_success = isinstance(decision.verdict, Acked) and decision.control is None
         self._signal_work(is_urgent=not is_plain_success or self._is_awaited())
 
@@ -181,7 +184,7 @@ class Recorder:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(self._quiet_seconds):
                     await self._has_work.wait()
-            await self._collect(started)
+            await self._wait_for_batch(started)
             started = self._runtime.monotonic()
             self._urgent.reset()
             self._retry_postponed(started)
@@ -201,11 +204,11 @@ class Recorder:
             self._releases += self._postponed_releases
             self._postponed_outcomes, self._postponed_releases = [], []
 
-    async def _collect(self, started: float) -> None:
-        """Wait for more outcomes to join the next batch, given when the previous one started."""
+    async def _wait_for_batch(self, previous_started: float) -> None:
+        """Wait for more outcomes to join the next batch."""
         if len(self._outcomes) < SMALL_BATCH:
-            await self._urgent.wait(started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
-        remaining = started + PACE_SECONDS - self._runtime.monotonic()
+            await self._urgent.wait(previous_started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
+        remaining = previous_started + PACE_SECONDS - self._runtime.monotonic()
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)
 
@@ -254,9 +257,9 @@ class Recorder:
             for endpoint, deliveries in released.items()
         ]
 
-    async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], count: int) -> None:
-        """Postpone the leases that the write skipped and that are still valid. It handled `count` of them."""
-        held = await self._queue.still_held(leases) if count < len(leases) else set()
+    async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], written: int) -> None:
+        """Postpone the leases that a write skipped and that are still valid. `written` counts the ones it handled."""
+        held = await self._queue.still_held(leases) if written < len(leases) else set()
         if held:
             remaining = tuple((delivery, token) for delivery, token in leases if delivery in held)
             self._postponed_releases.append(replace(release, leases=remaining))
@@ -298,7 +301,10 @@ class Recorder:
             self._emit(DeadLettered(outcome.endpoint.ref, DeadReason.INTERNAL_ERROR, 1))
 
     async def _retry_if_reconfigured(self, batch: list[PendingOutcome]) -> list[PendingOutcome]:
-        """Retry permanent failures, and keep their endpoint enabled, if it has changed since the claim.
+        """Overrule each refusal whose endpoint has changed since the claim.
+
+        A refusal is a permanent failure, or an instruction in the response's `webhook-delivery` header. If it is
+        overruled, a failed delivery is retried and the endpoint stays enabled.
 
         For example, a receiver may switch to a new secret as soon as it is rotated, and reject requests in flight that
         were signed with the old one. That response says nothing about the current configuration.
@@ -344,6 +350,7 @@ class Recorder:
 
         written = list(filter(is_written, originals))
         self._postponed_outcomes += (outcome for outcome in originals if not is_written(outcome))
+        # `originals` are at the front of the buffer. The written ones stay there for `_drop` to remove.
         self._outcomes[: len(originals)] = written
         return list(filter(is_written, batch)), written
 

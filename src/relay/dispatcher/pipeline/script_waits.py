@@ -10,7 +10,9 @@ from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQue
 from relay.domain.runtime import Runtime
 
 CHECK_SECONDS = 0.05
-"""The interval between checks for space in a tenant's queue of script calls. A full queue of slow calls takes longer.
+"""The interval between checks for space in a tenant's queue of script calls.
+
+A full queue of slow calls takes longer than this to empty.
 """
 
 
@@ -40,7 +42,7 @@ class ScriptWaits:
         The call for a tenant's first waiting endpoint resumes all of them, and returns after the last. Other calls
         return at once.
         """
-        # With its old concurrency limit, the endpoint's next claim would overflow the worker's queue again.
+        # Lower the endpoint's concurrency limit (`window`), or its next claim would overflow the worker's queue again.
         queue.window = max(1, min(queue.window, queue.in_flight))
         if queue.endpoint in self._queues.awaiting_script:
             return

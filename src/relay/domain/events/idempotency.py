@@ -63,7 +63,7 @@ def check_key(text: str) -> str:
 def message_key(header: bytes) -> str:
     """Return the key to store for a Svix message, whose header may have any length and content.
 
-    The space keeps it apart from the keys of `POST /v1/events`.
+    The key contains a space, so it cannot equal a key of `POST /v1/events`, which allows none.
     """
     return f"msg {hashlib.blake2b(header, digest_size=16).hexdigest()}"
 
@@ -71,8 +71,8 @@ def message_key(header: bytes) -> str:
 def vendor_key(source_id: UUID, id_from: str, key: str) -> str:
     """Return the key to store for a vendor's event.
 
-    Stored keys belong to a source's name. The same ID can mean another event after `id_from` changes, or at a new
-    source with that name.
+    Stored keys are scoped by the source's name. The hash also covers `source_id` and `id_from`, because the same ID can
+    mean another event at a new source with that name, or after `id_from` changes.
     """
     digest = hashlib.blake2b(f"{key} {id_from}".encode(), digest_size=16, salt=source_id.bytes)
     return f"vendor {digest.hexdigest()}"
@@ -85,7 +85,8 @@ def vendor_keys(source_id: UUID, id_from: str, key: str, hook: str) -> list[tupl
     of several webhooks. `hook` then names the webhook that sent this event, and is otherwise empty.
 
     The first webhook to use an ID gets the shared key, with a fingerprint that names the webhook. Any other gets a key
-    of its own. The middle pair recognizes an event that 0.3.0 stored, which names no webhook.
+    of its own: the shared key, a space, and the hash of `hook` unless that is empty. With a `hook`, the middle pair
+    recognizes an event that 0.3.0 stored, whose fingerprint names no webhook.
     """
     shared = vendor_key(source_id, id_from, key)
     if not hook:
@@ -104,7 +105,8 @@ def content_fingerprint(event_type: str, payload_sha256: bytes, channels: Collec
     if len(payload_sha256) != hashlib.sha256().digest_size:
         raise ValueError("expected the payload's SHA-256, not the payload")
     content = hashlib.sha256(payload_sha256 + event_type.encode()).digest()
-    return content + hashlib.sha256(content + ",".join(sorted(channels)).encode()).digest() if channels else content
+    channels_hash = hashlib.sha256(content + ",".join(sorted(channels)).encode()).digest() if channels else b""
+    return content + channels_hash
 
 
 def has_same_content(one: bytes, other: bytes) -> bool:

@@ -20,15 +20,17 @@ FORM_HEADER = ("relay-form", "1")
 
 _URL_ENCODED, _MULTIPART = "application/x-www-form-urlencoded", "multipart/form-data"
 _MAX_PART_HEADER_BYTES = 4_096
+# A parameter of Content-Type, such as `; boundary=abc` or `; boundary="abc"`.
 _BOUNDARY = re.compile(r';\s*boundary=(?:"([^"]{1,200})"|([^\s;"]{1,200}))', re.IGNORECASE)
 # A parameter of Content-Disposition, such as `; name="file"`.
 _PARAMETER = re.compile(r';[ \t]*(name|filename)=(?:"((?:[^"\\]|\\.)*)"|([^\s;"]+))', re.IGNORECASE)
 
-_OPENING = re.compile(rb"\s*[\[{]")
+_JSON_OBJECT_OR_ARRAY = re.compile(rb"\s*[\[{]")
+# All bytes except the control characters that JSON writes in six bytes, such as `\u0001`.
 _NOT_CONTROL = bytes(range(32, 256)) + b"\b\t\n\f\r"
 
 _Value = bytes | dict[str, str | bytes | None]
-"""A field's undecoded text, or a file."""
+"""A field's undecoded text, or a file with the keys `filename`, `content_type` and `base64` (its raw content)."""
 _Fields = list[tuple[bytes, _Value]]
 
 
@@ -43,7 +45,8 @@ def readable_content(
 ) -> bytes | dict[str, object]:
     """Return a vendor's form as an object, and any other payload or a damaged form unchanged.
 
-    A repeated name becomes an array. A form whose only field is `payload`, as from GitHub or Slack, is that JSON text.
+    A repeated name becomes an array. GitHub and Slack wrap JSON in a form whose only field is `payload`. For such a
+    form, return the JSON text. `forwarded` has the event's stored headers.
     """
     fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
     if not fields:
@@ -72,19 +75,20 @@ def read_value(request: VendorRequest, place: Place) -> bytes:
 
 
 def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
+    """Return the value at a path in the form, such as `tags.0` or `upload.filename`. It is empty if there is none."""
     fields = _read_fields(request.body, request.header("content-type").decode("latin-1")) or []
     if inner := _wrapped_json(fields):
         return VendorRequest(request.method, "", [], inner).read_bytes(place)
-    wanted, *steps = place.path
+    field_name, *steps = place.path
     values = []
     for name, value in fields:
-        if len(name) <= MAX_FIELD_BYTES and _text(name) == wanted:
+        if len(name) <= MAX_FIELD_BYTES and _text(name) == field_name:
             values.append(value)
     if len(values) > 1:  # A repeated field is an array, so the next step must be an index.
         if not steps or not steps[0].isdecimal():
             return b""
         index = int(steps.pop(0))
-        values = values[index : index + 1]
+        values = values[index : index + 1]  # Empty if the index is out of range.
     # The path must end at a text field, or at one property of a file, such as `filename`.
     match values, steps:
         case [bytes(text)], [] if len(text) <= MAX_FIELD_BYTES:
@@ -102,7 +106,7 @@ def _wrapped_json(fields: _Fields) -> bytes | None:
     if name != b"payload" or not isinstance(value, bytes):
         return None
     inner = _as_utf8(value).removeprefix(BOM_UTF8)
-    return inner if _OPENING.match(inner) and _is_json(inner) else None
+    return inner if _JSON_OBJECT_OR_ARRAY.match(inner) and _is_json(inner) else None
 
 
 def _as_object(fields: _Fields) -> dict[str, object]:
@@ -125,9 +129,9 @@ def _file_text(part: str | bytes) -> str:
 def _count_control_characters(fields: _Fields) -> int:
     count = 0
     for name, value in fields:
-        count += len(name.translate(None, _NOT_CONTROL))
+        count += len(name.translate(None, delete=_NOT_CONTROL))
         if isinstance(value, bytes):
-            count += len(value.translate(None, _NOT_CONTROL))
+            count += len(value.translate(None, delete=_NOT_CONTROL))
     return count
 
 
@@ -142,7 +146,8 @@ def _read_fields(body: bytes, content_type: str) -> _Fields | None:
 def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
     """Read a multipart form (RFC 7578). Return None unless it is complete."""
     delimiter = b"\r\n--" + boundary
-    # The first delimiter needs no line break before it, so it can start two bytes before the body.
+    # `end` is the position of the latest delimiter. At the start of the body, a delimiter needs no line break, so -2
+    # stands for the two missing bytes.
     end = -2 if body.startswith(delimiter[2:]) else body.find(delimiter)
     if end == -1:
         return None
@@ -151,6 +156,7 @@ def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
         start = end + len(delimiter)
         end = body.find(delimiter, start)
         if end < 0 or len(fields) == MAX_FORM_FIELDS:
+            # Two hyphens follow the final delimiter.
             is_closed = body.startswith(b"--", start)
             return fields if is_closed else None
         blank_line = body.find(b"\r\n\r\n", start, end)
@@ -184,7 +190,7 @@ def _as_utf8(value: bytes) -> bytes:
 
 def _is_json(text: bytes) -> bool:
     try:
-        # JSON allows half of a surrogate pair, but msgspec does not.
+        # JSON allows half of a surrogate pair, but msgspec does not. So turn surrogates into ordinary escapes first.
         msgspec.json.decode(text.replace(rb"\ud", rb"\u0").replace(rb"\uD", rb"\u0"), type=msgspec.Raw)
     except (msgspec.DecodeError, RecursionError):
         return False

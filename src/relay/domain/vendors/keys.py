@@ -1,4 +1,4 @@
-"""Decode the vendors' secrets that are not used as plain text."""
+"""Decode vendors' secrets and public keys, for the vendors that do not use them as plain text."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def load_public_key(text: str) -> Callable[[bytes, bytes], bool] | None:
 
 def _as_predicate(verify: Callable[[bytes, bytes], None]) -> Callable[[bytes, bytes], bool]:
     """Wrap a function that raises for a wrong signature, so that it returns a boolean."""
-    from cryptography.exceptions import InvalidSignature  # noqa: PLC0415 - as above
+    from cryptography.exceptions import InvalidSignature  # noqa: PLC0415 - a supervisor must not load the library
 
     def verifies(signature: bytes, message: bytes) -> bool:
         try:

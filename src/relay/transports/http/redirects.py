@@ -8,6 +8,7 @@ from urllib.parse import quote
 from relay.domain.delivery.request import SendResult
 from relay.domain.egress.masking import mask_url
 
+# The start of a URL such as `https://user:password@host`.
 _USERINFO = re.compile(r"^([^/?]*//)[^/?]*@")
 _VISIBLE_ASCII = bytes(range(0x21, 0x7F))
 

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 PATH = "/v1/notices"
 
 _POLL_SECONDS = 0.5
+# The argument or option that an error message names in place of each API field.
 _FIELDS = {"target": "TARGET", "url": "TARGET", "secret": "--secret-file", "notify_after_seconds": "--after"}
 
 _timeout_option = click.option(
@@ -197,6 +198,7 @@ def _show_success(recipient: NoticeRecipient, streams: Streams) -> None:
 
 
 def _report(streams: Streams, tested: Sequence[NoticeRecipient]) -> None:
+    """Print the successful tests, and raise `CommandFailed` if any test notice has not arrived."""
     failures = []
     for recipient in tested:
         if _result(recipient) != "delivered":
