@@ -41,7 +41,8 @@ Without the prefix, the operator's key could be confused with a key of the same 
 ORGANIZATION_SOURCE_PREFIX = "org:"
 """Like `OPERATOR_SOURCE_PREFIX`, for an organization's API key that sends an event on behalf of a customer.
 
-An organization's source gets it too, if the customer has a source of the same name, or an endpoint for one.
+An organization's source also gets this prefix if the customer has a source of the same name, or an endpoint that is
+linked to that name.
 """
 
 
@@ -211,7 +212,8 @@ NO_CREDENTIALS = PresentedCredentials()
 class Identity:
     """The authenticated caller. `actor` is the readable name of its credential.
 
-    `type_from` says where its source's requests carry the event type. `endpoint` is the one that its key may consume.
+    `type_from` says where its source's requests carry the event type. `endpoint` is the endpoint whose deliveries its
+    key may fetch with the `consume` scope.
     """
 
     tenant: str

@@ -1,7 +1,7 @@
 """Map the claims of a user who signed in with OpenID Connect to a tenant and a scope.
 
 The first matching role applies. An email address matches only if the provider has verified it. The ID token's
-claims take precedence over those from UserInfo.
+claims take precedence over those from the provider's UserInfo endpoint.
 """
 
 from __future__ import annotations
@@ -41,6 +41,7 @@ class Role:
     def matches(self, claims: Claims) -> bool:
         if self.claim == "email":
             address = _verified_email(claims)
+            # The role's value is a whole address, or a domain written as `*@example.com`.
             return address is not None and self.value.lower() in (address, f"*@{address.rpartition('@')[2]}")
         claimed = _find_claim(claims, self.claim)
         return self.value in claimed if isinstance(claimed, list) else self.value == claimed
@@ -86,9 +87,10 @@ def missing_claim(roles: Iterable[Role], claims: Claims) -> str | None:
 
 
 def add_user_info(roles: Iterable[Role], claims: Claims, info: Claims) -> Claims:
-    """Add the claims that the provider left out of the ID token."""
+    """Return the ID token's `claims`, plus those that only the UserInfo response, `info`, has."""
     merged = {**info, **claims}
-    # Both sources can have an object of the same name, each with other members.
+    # The merge is shallow, so an object in the token can hide a nested claim in `info`, such as `realm.roles`. If a
+    # role needs such a claim, copy it under its whole dotted path.
     for role in roles:
         value = _find_claim(info, role.claim)
         if value is not _ABSENT and _find_claim(merged, role.claim) is _ABSENT:
@@ -172,7 +174,8 @@ def _email_problem(claims: Claims) -> str | None:
     # Some providers send the flag as a string.
     if claims["email_verified"] not in (True, "true"):
         return "Your email address is not verified ('email_verified'). Verify it at the identity provider."
-    # A personal Google account, which has no `hd`, keeps a verified company address after its owner leaves.
+    # A personal Google account keeps a verified company address after its owner leaves the company. Such an account
+    # has no `hd` (hosted domain) claim.
     if claims.get("iss") in _GOOGLE_ISSUERS and not (claims.get("hd") or address.endswith("@gmail.com")):
         return "A personal Google account does not prove a company address. Use your Google Workspace account."
     return None

@@ -86,9 +86,10 @@ class Recovery:
 
 @dataclass(frozen=True, slots=True)
 class ManualDisabling:
-    """The periods in which a user kept an endpoint disabled. Only a replay sends the events that they skipped.
+    """The periods in which a user kept an endpoint disabled. Only a replay sends the events skipped during them.
 
-    `skipped_since` is the start of the first such period that skipped events instead of holding them.
+    `is_current` is true during such a period. `skipped_since` is the start of the first one that skipped events instead
+    of holding them.
     """
 
     is_current: bool

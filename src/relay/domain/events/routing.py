@@ -45,7 +45,7 @@ SEPARATORS = "./:"
 TYPE_SYNTAX = r"[A-Za-z0-9_/:.-]+"
 PATTERN_SYNTAX = rf"\*|{TYPE_SYNTAX}([{SEPARATORS}]\*)?|\*[{SEPARATORS}]{TYPE_SYNTAX}"
 
-# Types appear in URLs, where these would name another path.
+# This rejects types such as `./a`, `a/.` and `a/../b`. Types appear in URLs, where these would name another path.
 _NO_RELATIVE_PATH = r"(?!\./|(.*/)?\.\Z|(.*/)?\.\.(/|\Z))"
 _TYPE = re.compile(_NO_RELATIVE_PATH + TYPE_SYNTAX)
 _PATTERN = re.compile(f"{_NO_RELATIVE_PATH}({PATTERN_SYNTAX})")
@@ -73,9 +73,9 @@ def check_pattern(text: str) -> str:
     """Return the pattern unchanged, or raise `InvalidPattern`."""
     max_length = MAX_EVENT_TYPE_LENGTH + (len(".*") if ALL in text else 0)
     if "[" in text and len(text) <= max_length:
-        spelled = re.sub(r"[][]+", "_", text)
-        if _PATTERN.fullmatch(spelled):
-            raise InvalidPattern(f"brackets in a vendor's event type become underscores, so use {spelled}")
+        suggestion = re.sub(r"[][]+", "_", text)
+        if _PATTERN.fullmatch(suggestion):
+            raise InvalidPattern(f"brackets in a vendor's event type become underscores, so use {suggestion}")
     if len(text) > max_length or not _PATTERN.fullmatch(text):
         raise InvalidPattern(
             "a pattern must be an event type, a prefix such as invoice.* or orders/*, a suffix such as *.created, "
@@ -90,9 +90,11 @@ class Rule:
 
     A rule with `channels` accepts only events that are in at least one of them.
 
-    A rule with a `source` is ignored for other sources' events, which can therefore count as having no route. The
-    exception is `filters_source`, which means that its filter also names the source, as in 0.4.0. Those events then
-    count as filtered out.
+    A rule with a `source` is ignored for other sources' events, which can therefore count as having no route. If
+    `filters_source` is true, those events count as filtered out instead. It means that the rule's filter also names the
+    source, as filters did in 0.4.0.
+
+    `consumer` is the endpoint's name.
     """
 
     endpoint_id: UUID
@@ -106,12 +108,12 @@ class Rule:
 
     @property
     def is_conditional(self) -> bool:
-        """Whether `accepts` can reject a posted event whose source the rule admits."""
+        """Whether the rule has a filter or channels, and so can reject a posted event from an admitted source."""
         return self.filter is not None or self.channels is not None
 
     @property
     def reads_event(self) -> bool:
-        """Whether an event's type is not enough to decide."""
+        """Whether the rule needs more of an event than its type: its source, channels or content."""
         return self.is_conditional or self.source is not None
 
     def admits(self, source: str) -> bool:
@@ -121,9 +123,8 @@ class Rule:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
         if not self.admits(event.source):
             return False
-        # Relay itself published the event.
         if event.source == OPERATIONAL_SOURCE:
-            # Replays follow the rule by which the database routes operational events. It does not apply filters.
+            # Relay itself published the event. The database routes such events without filters, and so must a replay.
             return subscribes(self.patterns, event.type, event.source)
         if self.channels is not None and self.channels.isdisjoint(event.channels):
             return False
@@ -241,6 +242,7 @@ def matching_patterns(
     """
     yield event_type
     last = len(event_type) - 1
+    # The searches skip the first and last characters, because a separator needs text on both sides.
     for separator in prefix_separators:
         position = last
         while (position := event_type.rfind(separator, 1, position)) > 0:
@@ -256,6 +258,7 @@ def _apply_changes(rules: Iterable[Rule], changes: Mapping[UUID, Rule | None]) -
     """Yield the rules with each changed endpoint's rule replaced or removed, and then the new endpoints' rules."""
     remaining = dict(changes)
     for rule in rules:
+        # `pop` uses each change once, so a changed endpoint's further rules are dropped.
         current = remaining.pop(rule.endpoint_id, None) if rule.endpoint_id in changes else rule
         if current is not None:
             yield current
@@ -269,6 +272,7 @@ def _build_index(rules: tuple[tuple[int, tuple[str, ...]], ...]) -> _Index:
         for pattern in patterns:
             by_pattern.setdefault(pattern, set()).add(position)
     wildcards = [pattern for pattern in by_pattern if ALL in pattern and pattern != ALL]
+    # A wildcard's separator is next to its `*`, as in `invoice.*` and `*.created`.
     return _Index(
         {pattern: tuple(sorted(positions)) for pattern, positions in by_pattern.items()},
         prefix_separators="".join({pattern[-2] for pattern in wildcards if pattern.endswith(ALL)}),

@@ -18,4 +18,5 @@ def size_limit_as_headers(limit: int) -> tuple[tuple[str, str], ...]:
 
 def size_limit(forwarded: Iterable[tuple[str, str]], default: int) -> int:
     """Return the limit for an event's payload and for its scripts' output."""
-    return max([default, *[int(value) for name, value in forwarded if name == HEADER]])
+    stored_limits = [int(value) for name, value in forwarded if name == HEADER]
+    return max([default, *stored_limits])

@@ -40,7 +40,7 @@ def decode_request(data: bytes) -> CapturedRequest:
 
 
 def _body(headers: dict[str, str], rest: bytes) -> bytes:
-    # A log can have this header above a body that is already decoded.
+    # A logged request can say `chunked` although its body is already decoded, so check for a chunk size too.
     if headers.get("transfer-encoding", "").lower() == "chunked" and _CHUNK_SIZE.match(rest):
         return _join_chunks(rest)
     if not re.fullmatch(r"[0-9]{1,12}", headers.get("content-length", "")):

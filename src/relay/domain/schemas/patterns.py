@@ -1,4 +1,9 @@
-"""Estimate the cost of a schema's regular expressions, and rewrite those that the compiler would misread."""
+"""Estimate the cost of a schema's regular expressions, and rewrite those that the compiler would misread.
+
+The compiler is the library `jsonschema_rs`. It translates a pattern from ECMA-262, the syntax of JSON Schema, for one
+of two Rust engines. One engine takes linear time. The other backtracks, and so supports lookarounds and backreferences.
+A pattern's weight is its estimated cost.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +13,11 @@ from collections.abc import Iterator
 MAX_PATTERN_WEIGHT = 100_000
 """The weight of any pattern that is far too expensive for the event loop, or whose cost is unknown."""
 
-_REPEATED = re.compile(r"\{([0-9]+)(?:,([0-9]*))?\}")
+_REPEATED = re.compile(r"\{([0-9]+)(?:,([0-9]*))?\}")  # As in {3}, {3,} or {3,5}.
 _UNKNOWN_COST = re.compile(r"\\[pP]|\{[0-9,]*[\s#]|[{,][0-9]{10}")
 """A Unicode property, which is slow to compile, or a repetition count with spaces, a comment or many digits."""
 
-_BACKTRACKS = re.compile(r"\(\?<?[=!]|\\[1-9k]")
+_BACKTRACKS = re.compile(r"\(\?<?[=!]|\\[1-9k]")  # As in (?=, (?<!, \1 or \k.
 _TOKEN = re.compile(
     r"""
     \\.
@@ -27,6 +32,7 @@ _TOKEN = re.compile(
 
 _COMMENT_OR_TOKEN = re.compile(r"\#[^\n]* |" + _TOKEN.pattern, _TOKEN.flags)
 _LEADING_BRACKET = re.compile(r"\]-?")
+# A class that starts with `]`, or the flag `s` or `x`.
 _RUST_SYNTAX_HINT = re.compile(r"\[\^?\]|\(\?[a-zA-Z]*[sx]")
 
 _UNTRANSLATED_PREFIX = "(?=)(?-x)"
@@ -36,7 +42,9 @@ _BOUNDARIES = {
     r"\b": r"(?:(?<=\w)(?!\w)|(?<!\w)(?=\w))",
     r"\B": r"(?:(?<=\w)(?=\w)|(?<!\w)(?!\w))",
 }
+# This finds `\b` and `\B`. It also consumes `\b{`, other escapes and whole classes, so that they stay unchanged.
 _BOUNDARY_OR_SKIPPED = re.compile(r"\\[bB]\{|\\.|\[(?:\\.|[^]\\])*\]?", re.DOTALL)
+# This finds a control character such as `\cJ`. It also consumes other escapes, so that they stay unchanged.
 _CONTROL_ESCAPE = re.compile(r"\\c(?P<letter>[A-Za-z])|\\.", re.DOTALL)
 
 _ASCII_RANGES = {
@@ -105,36 +113,44 @@ def _tokens_with_flags(pattern: str) -> Iterator[tuple[re.Match[str], set[str]]]
 
 
 def for_backtracking_engine(pattern: str) -> str:
-    r"""Limit `\b`, `\d` and `\w` to ASCII where the compiler's ECMA-262 mode does not.
+    r"""Rewrite a pattern so that `\b`, `\d` and `\w` consider only ASCII, as ECMA-262 requires.
 
-    It leaves `\b` as it is for this engine. It changes nothing in a backtracking pattern with an extension like `(?i)`.
+    The compiler's own translation has two gaps. It leaves `\b` unchanged for the backtracking engine. It also skips a
+    whole pattern that both backtracks and has an extension such as `(?i)`.
     """
-    pattern = _BOUNDARY_OR_SKIPPED.sub(lambda part: _BOUNDARIES.get(part[0], part[0]), without_rust_syntax(pattern))
+    pattern = without_rust_syntax(pattern)
+    pattern = _BOUNDARY_OR_SKIPPED.sub(lambda part: _BOUNDARIES.get(part[0], part[0]), pattern)
     return _with_ascii_classes(pattern) if backtracks(pattern) else pattern
 
 
 def as_in_version_0_6(refused_pattern: str) -> str:
-    """Return a pattern as 0.6.0 compiled it: untranslated if it backtracks, and otherwise with a smaller `.`."""
+    r"""Rewrite a pattern that the compiler rejected into the form that Relay 0.6.0 compiled.
+
+    A backtracking pattern bypasses the compiler's translation. In any other, `.` becomes `[^\n]`, which compiles to a
+    smaller program.
+    """
     if backtracks(refused_pattern):
         return _UNTRANSLATED_PREFIX + _CONTROL_ESCAPE.sub(_as_hex_escape, refused_pattern)
     return _TOKEN.sub(lambda token: r"[^\n]" if token[0] == "." else token[0], refused_pattern)
 
 
 def _as_hex_escape(escape: re.Match[str]) -> str:
+    r"""Turn a control escape such as `\cJ` into `\x0a`. Return any other escape unchanged."""
     return rf"\x{ord(escape['letter']) % 32:02x}" if escape["letter"] else escape[0]
 
 
 def _with_ascii_classes(pattern: str) -> str:
+    r"""Replace `\d`, `\D`, `\w` and `\W` with explicit ranges. For example, `\d` becomes `[0-9]`."""
     ascii_ranges = _CASELESS_ASCII_RANGES if _IGNORES_CASE.search(pattern) else _ASCII_RANGES
     parts: list[str] = []
     in_class = False
-    for part in re.findall(r"\\?.", pattern, re.DOTALL):
+    for part in re.findall(r"\\?.", pattern, re.DOTALL):  # Each part is an escape or one character.
         in_class = part == "[" or (in_class and part != "]")
         ranges = ascii_ranges.get(part)
         if ranges is None:
             parts.append(part)
         elif in_class:
-            if parts[-1] == "-":
+            if parts[-1] == "-":  # Unescaped, it would form a range with the first inserted character.
                 parts[-1] = r"\-"
             parts.append(ranges)
         else:

@@ -16,9 +16,6 @@ class DayTable(StrEnum):
     ATTEMPTS = "delivery_attempts"
 
 
-# Queue measurements, taken by the process that holds the reporting lock.
-
-
 IDLE_TO_WORK_RATIO = 19.0
 """Ratio of a polling loop's wait time to the duration of its last poll.
 
@@ -35,6 +32,9 @@ def poll_delay(duration: float, *, interval: float, maximum: float, previous_dur
     # Use the shorter of the two durations, so that a single slow poll does not lengthen the wait. One slow poll usually
     # means that the process or database stalled briefly and now has work to catch up on.
     return min(max(interval, IDLE_TO_WORK_RATIO * min(duration, previous_duration)), maximum)
+
+
+# Queue measurements, taken by the process that holds the reporting lock.
 
 
 @telemetry_event(DEBUG)

@@ -16,7 +16,7 @@ HEADER = marks.SCRIPT_PARAMS
 MAX_BYTES = 32 * 1024
 
 _OMITTED = b"null"
-"""Replaces parameters that exceed the limit. Their message cannot be rejected, because 0.2.0 accepts it."""
+"""Stored instead of parameters that exceed the limit. Relay cannot reject the message, because 0.2.0 accepts it."""
 
 _TOO_LARGE = ScriptFailure(
     FailureKind.INVALID_PAYLOAD,
@@ -31,7 +31,8 @@ def params_as_headers(params: Mapping[str, object] | None) -> tuple[tuple[str, s
         encoded = msgspec.json.encode(params)
     except RecursionError:
         encoded = _OMITTED
-    return ((HEADER, (encoded if len(encoded) <= MAX_BYTES else _OMITTED).decode()),)
+    stored = encoded if len(encoded) <= MAX_BYTES else _OMITTED
+    return ((HEADER, stored.decode()),)
 
 
 def find_params(forwarded: Iterable[tuple[str, str]]) -> bytes | None:

@@ -34,7 +34,7 @@ from relay.domain.vendors.timestamps import SECONDS, format_timestamp, parse_tim
 
 TOLERANCES = {"5m": 300, "1h": 3_600, "1d": 86_400, "7d": 604_800}
 RETRY_TOLERANCE_SECONDS = TOLERANCES["1d"]
-"""For vendors whose retries can keep the first attempt's timestamp."""
+"""The maximum age of a timestamp from a vendor whose retries can keep the first attempt's timestamp."""
 
 MAX_SIGNATURE_HEADER_BYTES = 2_048
 # Each of these signatures costs another hash of the request.
@@ -48,7 +48,7 @@ HEADER_PLACEHOLDER = "{header:"
 
 USUAL_LAYOUT = Layout()
 MAX_BODY_AGE_SECONDS = 30
-"""An older time in a body is replaced before signing. Linear's library allows 60 seconds."""
+"""Before signing, Relay replaces a timestamp in the body that is older than this. Linear's library allows 60 s."""
 
 _MAX_TIME_FIELDS = 8
 _MAX_TEMPLATE_LENGTH = 256
@@ -101,7 +101,7 @@ class Scheme(ABC):
     def sign(
         self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
     ) -> Headers:
-        """Return the headers that make a request authentic. `secrets` are newest first, and the first `can_sign`."""
+        """Return the headers that authenticate a request. `secrets` are newest first. The first passes `can_sign`."""
 
 
 @dataclass(frozen=True)
@@ -124,16 +124,18 @@ class Hmac(Scheme):
     # A field of the body that holds the time, if the signed text has no timestamp.
     timestamp_field: str | None = None
     tolerance_seconds: float = TOLERANCES["5m"]
+    # Converts a secret to the key's bytes, or to None if the secret has the wrong form.
     key: Callable[[str], bytes | None] = str.encode
-    # These affect only signing. With `lists_signatures`, every active secret signs: `v1=NEW,v1=OLD`, or `v1=NEW,OLD`
-    # with `shares_prefix`. `joiner` stands between the items if there is no `separator`.
+    # The remaining fields affect only signing. With `lists_signatures`, every active secret signs: `v1=NEW,v1=OLD`, or
+    # `v1=NEW,OLD` with `shares_prefix`. `joiner` stands between the items if there is no `separator`.
     lists_signatures: bool = False
     shares_prefix: bool = False
     is_uppercase: bool = False
     joiner: str = ","
-    # A time in the format to write.
+    # An example of the timestamp format to write.
     timestamp_example: str = SECONDS
-    # A header that shows which scheme an event needs, if the vendor's libraries reject a request that mixes them.
+    # A header that the vendor sends only with this scheme. If an event has it, Relay prefers this scheme for signing.
+    # This is for vendors whose libraries reject a request that mixes the headers of two schemes.
     comes_with: str | None = None
 
     @property
@@ -175,11 +177,11 @@ class Hmac(Scheme):
         Any further signatures are removed. The template is omitted if it is the usual one or cannot be reused safely.
         """
         timestamp = self._timestamp(request).decode() if "{timestamp}" in self.signed_text else ""
-        example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
+        timestamp_example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
         candidates = (item.decode("latin-1") for item in self._items(request, self.prefix))
         signature = next(filter(self._encoded_signature.fullmatch, candidates), None)
         if signature is None or b"{" in request.header(self.header):  # A brace could pass for a placeholder.
-            return Layout(timestamp=example)
+            return Layout(timestamp=timestamp_example)
         template = request.header(self.header).decode("latin-1").replace(self.prefix + signature, "{signature}", 1)
         if self.timestamp_prefix:
             template = template.replace(self.timestamp_prefix + timestamp, self.timestamp_prefix + "{timestamp}")
@@ -187,11 +189,12 @@ class Hmac(Scheme):
         is_uppercase = self.encoding == "hex" and signature.isupper()
         is_usable = template.isprintable() and len(template) <= _MAX_TEMPLATE_LENGTH and "{signature}" in template
         if template == self._usual_template or not is_usable:
-            return Layout(timestamp=example, is_uppercase=is_uppercase)
-        return Layout(template, self._syntax, example, is_uppercase)
+            return Layout(timestamp=timestamp_example, is_uppercase=is_uppercase)
+        return Layout(template, self._syntax, timestamp_example, is_uppercase)
 
     def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
-        return request.url, _with_time(request, self.timestamp_field, now) if self.timestamp_field else request.body
+        body = _with_time(request, self.timestamp_field, now) if self.timestamp_field else request.body
+        return request.url, body
 
     def sign(
         self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
@@ -199,20 +202,27 @@ class Hmac(Scheme):
         timestamp = format_timestamp(now, layout.timestamp or self.timestamp_example)
         message = self._message(request, timestamp.encode())
         signatures = []
-        for key in filter(None, map(self.key, secrets if self.lists_signatures else secrets[:1])):
+        signing_secrets = secrets if self.lists_signatures else secrets[:1]
+        usable_keys = filter(None, map(self.key, signing_secrets))
+        for key in usable_keys:
             digest = hmac.digest(key, message, self.algorithm)
             in_hex = digest.hex().upper() if self.is_uppercase or layout.is_uppercase else digest.hex()
             signatures.append(in_hex if self.encoding == "hex" else b64encode(digest).decode())
         template = layout.template if layout.syntax == self._syntax else self._usual_template
-        between = (self.separator or self.joiner) + ("" if self.shares_prefix else self.prefix)
-        listed = self.prefix + between.join(signatures)
-        signed = (self.header, template.replace("{timestamp}", timestamp).replace("{signature}", listed, 1))
-        return (signed, (self.timestamp_header, timestamp)) if self.timestamp_header else (signed,)
+        delimiter = self.separator or self.joiner
+        later_prefix = "" if self.shares_prefix else self.prefix
+        signature_list = self.prefix + (delimiter + later_prefix).join(signatures)
+        value = template.replace("{timestamp}", timestamp).replace("{signature}", signature_list, 1)
+        signature_headers = ((self.header, value),)
+        timestamp_headers = ((self.timestamp_header, timestamp),) if self.timestamp_header else ()
+        return (*signature_headers, *timestamp_headers)
 
     @property
     def _usual_template(self) -> str:
-        start = self.timestamp_prefix + "{timestamp}" + (self.separator or self.joiner) if self.timestamp_prefix else ""
-        return start + "{signature}"
+        """The header's default form, such as `t={timestamp},{signature}`."""
+        delimiter = self.separator or self.joiner
+        timestamp_item = self.timestamp_prefix + "{timestamp}" + delimiter if self.timestamp_prefix else ""
+        return timestamp_item + "{signature}"
 
     @property
     def _syntax(self) -> str:
@@ -227,10 +237,12 @@ class Hmac(Scheme):
     @cached_property
     def _other_signature(self) -> re.Pattern[str]:
         """Matches an item that holds a signature of any version, with the separator before it."""
-        ends = re.escape(self.separator) + " ,;"
+        delimiters = re.escape(self.separator) + " ,;"
+        # An item counts if it starts with the prefix or with a version, such as `v0=` or `v1a,`.
         labeled = rf"(?:{re.escape(self.prefix) or 'v1='}|v\d[a-z]?[,=])[A-Za-z0-9+/]"
-        long = rf"(?:[^{ends}]{{1,32}}=)?[A-Za-z0-9+/]{{{_MIN_SIGNATURE_LENGTH}}}"
-        return re.compile(rf"(?:^|[{ends}]{{1,4}})(?:{labeled}|{long})[^{ends}]*")
+        # It also counts if its value is as long as a signature, with or without a `name=` before it.
+        long = rf"(?:[^{delimiters}]{{1,32}}=)?[A-Za-z0-9+/]{{{_MIN_SIGNATURE_LENGTH}}}"
+        return re.compile(rf"(?:^|[{delimiters}]{{1,4}})(?:{labeled}|{long})[^{delimiters}]*")
 
     def _message(self, request: VendorRequest, timestamp: bytes) -> bytes:
         return b"".join([_fill(part, request, timestamp) for part in self._signed_parts])
@@ -245,12 +257,13 @@ class Hmac(Scheme):
     def _items(self, request: VendorRequest, prefix: str) -> list[bytes]:
         """Return the header's items that start with `prefix`, without it. For "t=1,v1=ab" and "v1=", that is ["ab"]."""
         value, start = request.header(self.header), prefix.encode()
-        if not self.separator:
+        if not self.separator:  # Whitespace, commas and semicolons all separate the items.
             return re.findall(rb"(?<![^\s,;])" + re.escape(start) + rb"([^\s,;]*)", value)
         items = value.split(self.separator.encode())
         return [item[len(start) :] for item in map(bytes.strip, items) if item.startswith(start)]
 
     def _timestamp(self, request: VendorRequest) -> bytes:
+        """Return the timestamp as the request wrote it, or b"" if it has none."""
         if self.timestamp_prefix:
             return b",".join(self._items(request, self.timestamp_prefix))
         return request.header(self.timestamp_header) if self.timestamp_header else b""
@@ -290,6 +303,7 @@ class StandardWebhooks(Hmac):
         return (self.header.removesuffix("signature") + "id",)
 
     def _signatures(self, request: VendorRequest, secret: str) -> list[bytes]:
+        # Standard Webhooks labels an Ed25519 signature `v1a`.
         return self._items(request, "v1a," if secret.startswith(ED25519_PREFIX) else self.prefix)
 
     def _matches(self, secret: str, message: bytes, signatures: list[bytes]) -> bool:
@@ -318,7 +332,7 @@ def _with_time(request: VendorRequest, field: str, now: float) -> bytes:
     signed_at = parse_timestamp(old.encode())
     if signed_at is not None and abs(now - signed_at) > MAX_BODY_AGE_SECONDS:
         new = format_timestamp(now, old)
-        # A nested object can have the same field.
+        # A nested object can have the same field, so try each match until the top-level field changes.
         matches = re.finditer(rf'"{re.escape(field)}"\s*:\s*"?({re.escape(old)})'.encode(), request.body)
         for match in islice(matches, _MAX_TIME_FIELDS):
             body = request.body[: match.start(1)] + new.encode() + request.body[match.end(1) :]

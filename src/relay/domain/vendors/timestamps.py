@@ -42,4 +42,5 @@ def format_timestamp(now: float, example: str) -> str:
         return datetime.fromtimestamp(int(now), UTC).isoformat()
     dash, middle, colon, fraction, offset = match.groups("")
     time = datetime.fromtimestamp(int(now), datetime.fromisoformat(example).tzinfo)
-    return f"{time:%Y{dash}%m{dash}%d{middle}%H{colon}%M{colon}%S}" + re.sub(r"\d", "0", fraction) + offset
+    zero_fraction = re.sub(r"\d", "0", fraction)
+    return f"{time:%Y{dash}%m{dash}%d{middle}%H{colon}%M{colon}%S}{zero_fraction}{offset}"

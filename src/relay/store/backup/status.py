@@ -1,6 +1,7 @@
 """Store the status of backups, so that any process can report it.
 
-Each installation writes its own series of backup files, and regularly renews a claim on it. The claim reveals a
+A series is one installation's backup files, whose names share an ID. The installation regularly renews a claim on its
+series, by recording the time in both the database and the backup directory. A later claim in the directory reveals a
 second copy of the installation: see `relay.domain.backups`. An inventory lists the files that Relay last saw.
 
 A restored database gets a new status and a new series. A trial restore therefore cannot rotate away the backups of the
@@ -18,7 +19,7 @@ from relay.domain.backups import BackupStatus, Inventory, Series
 from relay.store.db.calls import on
 from relay.store.db.database import Database, discard_connection
 
-_SCHEDULE_LOCK = 0x52454C4B
+_SCHEDULE_LOCK = 0x52454C4B  # The key of an advisory lock.
 
 
 class BackupStore:
@@ -31,7 +32,7 @@ class BackupStore:
         return await self._database.fetch_one("read_backup_status", into=BackupStatus) or BackupStatus()
 
     async def register(self, directory: str | None, *, is_embedded: bool, is_off: bool = False) -> str:
-        """Store the configuration of `relay up`, and return the series that names this installation's files."""
+        """Store the configuration of `relay up`, and return the ID of this installation's series."""
         await self._database.execute("register_backups", is_embedded, directory, is_off)
         return (await self.series()).id
 
@@ -79,4 +80,4 @@ class BackupStore:
                 await on(connection).execute("prepare_bulk_session")
                 yield await connection.fetchval("select pg_try_advisory_lock($1)", _SCHEDULE_LOCK)
             finally:
-                discard_connection(connection)
+                discard_connection(connection)  # Ending the session releases the lock.

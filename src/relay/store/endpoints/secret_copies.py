@@ -23,7 +23,8 @@ from relay.store.endpoints.rows import read_config
 from relay.store.sources.source_rows import read_vendor_secrets, readable_secret
 
 _PAGE_SIZE = 500
-_NEWEST = UUID(int=2**128 - 1)
+_HIGHEST_ID = UUID(int=2**128 - 1)
+_SECRET_COLUMNS = (("secret_id", "ciphertext"), ("previous_secret_id", "previous_ciphertext"))
 
 
 class SigningSecret(NamedTuple):
@@ -53,11 +54,12 @@ class SecretCopies:
         current = previous = SigningSecret()
         for row in await self._database.fetch("get_endpoint_secrets", endpoint.tenant, endpoint.id):
             secret = readable_secret(self._vault, row["ciphertext"])
-            # For each source that has or had the secret, whether a customer's own key set it.
-            owners = {name: vendors[name].is_customers for name in held_sources(endpoint.config.url, secret, vendors)}
+            # Find the sources that have or had this secret. For each, note whether a customer's own key set it.
+            sources = held_sources(endpoint.config.url, secret, vendors)
+            set_by_customer = {name: vendors[name].is_customers for name in sources}
             if row["copied_from"]:
-                owners[row["copied_from"]] = row["is_customers"]
-            origins = tuple(SecretOrigin(name, is_customers) for name, is_customers in owners.items())
+                set_by_customer[row["copied_from"]] = row["is_customers"]
+            origins = tuple(SecretOrigin(name, is_customers) for name, is_customers in set_by_customer.items())
             if row["is_current"]:
                 current = SigningSecret(secret, origins)
             else:
@@ -71,39 +73,45 @@ class SecretCopies:
                 await self.mark_page(page, vendors)
 
     async def mark_page(self, page: Sequence[asyncpg.Record], vendors: Vendors) -> None:
+        """Mark the copies among these endpoints' current and previous secrets. A mark names only one source."""
         for row in page:
-            for prefix in ("", "previous_"):
-                if held := held_sources(row["url"], readable_secret(self._vault, row[f"{prefix}ciphertext"]), vendors):
-                    is_customers = all(vendors[name].is_customers for name in held)
-                    await self._database.execute("mark_secret_copy", row[f"{prefix}secret_id"], held[0], is_customers)
+            for id_column, ciphertext_column in _SECRET_COLUMNS:
+                secret = readable_secret(self._vault, row[ciphertext_column])
+                if sources := held_sources(row["url"], secret, vendors):
+                    set_by_customer = all(vendors[name].is_customers for name in sources)
+                    await self._database.execute("mark_secret_copy", row[id_column], sources[0], set_by_customer)
 
     async def exposed(self) -> AsyncIterator[ExposedSecret]:
-        """Yield the endpoints of all tenants that sign other events than a vendor's with its secret."""
+        """Yield every endpoint that signs with a vendor's secret and can get events posted with an API key."""
         async for tenant in self.tenants(unchecked=False):
             vendors = await self._vendors(tenant)
             async for page in self.pages(tenant):
                 for row in page:
                     if row["source"] is not None:
                         continue
-                    held = held_sources(row["url"], readable_secret(self._vault, row["ciphertext"]), vendors)
-                    endpoint = await self._database.fetch_one("get_endpoint", tenant, row["id"]) if held else None
+                    sources = held_sources(row["url"], readable_secret(self._vault, row["ciphertext"]), vendors)
+                    if not sources:
+                        continue
+                    endpoint = await self._database.fetch_one("get_endpoint", tenant, row["id"])
                     if endpoint and gets_api_events(read_config(endpoint)):
-                        yield ExposedSecret(tenant, endpoint["name"], sorted(held))
+                        yield ExposedSecret(tenant, endpoint["name"], sorted(sources))
 
     async def tenants(self, *, unchecked: bool) -> AsyncIterator[str]:
         """Yield the tenants that have or had a vendor source, and that have an endpoint without a source.
 
-        With `unchecked`, look instead for an endpoint that `older_links` has not examined yet.
+        With `unchecked`, look instead for an endpoint that the module `older_links` has not examined yet.
         """
         after, seen = UUID(int=0), set[str]()
         while after is not None:
+            # The query reads one page of sources. It returns the last one's ID, or None if the page is empty.
             ((after, tenants),) = await self._database.fetch("list_vendor_tenants", after, _PAGE_SIZE, unchecked)
             for tenant in sorted(set(tenants) - seen):
                 yield tenant
             seen.update(tenants)
 
     async def pages(self, tenant: str) -> AsyncIterator[Sequence[asyncpg.Record]]:
-        before: UUID | None = _NEWEST
+        """Yield the tenant's endpoints with their encrypted secrets, one page at a time, newest first."""
+        before: UUID | None = _HIGHEST_ID
         while before is not None:
             page = await self._database.fetch("list_endpoint_secrets", tenant, before, _PAGE_SIZE)
             yield page

@@ -18,12 +18,15 @@ from relay.store.db.shared_transaction import run_last
 async def append_endpoint_event(
     connection: Connection, event_type: OperationalType, endpoint_id: UUID, **fields: object
 ) -> None:
-    """Append an event about an endpoint, if it has a subscriber. `fields` are added to the payload."""
+    """Append an event about an endpoint, if any endpoint subscribes to it. `fields` are added to the payload."""
     await run_last(lambda: on(connection).execute("append_endpoint_event", event_type, endpoint_id, json.dumps(fields)))
 
 
 async def append_exhausted_events(
     connection: Connection, endpoints: Sequence[UUID], deliveries: Sequence[UUID]
 ) -> None:
-    """Append `relay.delivery.exhausted` for each delivery, if it has a subscriber. Both lists have the same order."""
+    """Append `relay.delivery.exhausted` for each delivery, if any endpoint subscribes to that event.
+
+    `endpoints` holds each delivery's endpoint, in the same order.
+    """
     await on(connection).execute("append_exhausted_events", endpoints, deliveries)

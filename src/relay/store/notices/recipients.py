@@ -1,4 +1,4 @@
-"""Read the recipients of notices, and record the notices that each has had.
+"""Read the recipients of notices, and record the notices that were sent to each.
 
 A recipient's memory holds a report for each problem that it was notified of. A widespread failure is one that affects a
 large share of an organization's customers at once.
@@ -35,10 +35,16 @@ class Recipient:
     """One of a tenant's email addresses or subscribed endpoints, with its own state.
 
     Attributes:
+        read_at: The database's time when this row was read.
         held_at: When an outage among the organization's customers was last seen.
-        arrived: The receipts of its unconfirmed notices that have since been delivered.
-        reported: With `reported_dead_letters`, the part of its memory that has its own columns. Use `memory` instead.
-        lease_token: The token of its last lease, which reveals a change by another dispatcher.
+        stored_memory: The main part of its memory. Read `memory` instead, which joins all the parts.
+        arrived: The receipts of the notices that have been delivered, but that its memory still lists as unconfirmed.
+        reported: The open reports about endpoints, in a column that earlier releases also use.
+        reported_dead_letters: The same for dead letters.
+        failures: The number of failed emails since the last notice was sent.
+        lease_token: The token of its last lease. If the stored token differs, another dispatcher has leased it since.
+        is_test_due: Whether a test notice was requested and the rate limit allows it.
+        awaits_last_notice: Whether the delivery of its last notice is still pending or in flight.
     """
 
     tenant: str
@@ -106,32 +112,33 @@ class RecipientStore:
 
     async def available(self, tenants: Sequence[str], *, has_mailer: bool) -> list[Recipient]:
         """Return the tenants' recipients that can get a notice now."""
-        intervals = [limit.burst_interval for limit in (CUSTOMER_LIMIT, TEAM_LIMIT)]
-        for_tests = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
-        rows = await self._database.fetch("available_recipients", tenants, has_mailer, intervals, *for_tests)
+        burst_intervals = [CUSTOMER_LIMIT.burst_interval, TEAM_LIMIT.burst_interval]
+        test_intervals = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
+        rows = await self._database.fetch("available_recipients", tenants, has_mailer, burst_intervals, *test_intervals)
         return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
 
     async def remember(self, recipient: Recipient, token: UUID, memory: Memory) -> None:
         """Change a recipient's memory without a notice, unless another dispatcher has changed it since it was read."""
         async with self._database.transaction() as connection:
-            if lease := await _lease(connection, recipient, token, timedelta()):
+            if lease := await _lease(connection, recipient, token, duration=timedelta()):
                 await _record_memory(connection, lease, memory)
 
     async def publish(
         self, recipient: Recipient, token: UUID, notice: Notice, memory: Memory, keys: Sequence[str]
     ) -> bool:
-        """Store a notice for an endpoint together with its memory, so that a crash cannot lose or repeat it.
+        """Publish a notice to a recipient that is an endpoint, and store the recipient's new memory.
 
-        `keys` are those of the reports that the notice carries. Return False if another dispatcher has changed the
-        recipient since it was read.
+        Both happen in one transaction, so that a crash cannot lose or repeat the notice. `keys` identify the reports
+        that the notice carries. Return False if another dispatcher has changed the recipient since it was read.
         """
         async with self._database.transaction() as connection:
-            if lease := await _lease(connection, recipient, token, timedelta()):
+            if lease := await _lease(connection, recipient, token, duration=timedelta()):
                 payload = _json(notice._asdict())
                 receipt = await on(connection).fetch_value(
                     "append_notice", lease.tenant, recipient.endpoint_id, payload
                 )
-                await _record_sent(connection, recipient, lease, notice.kind, memory.awaiting(keys, receipt), receipt)
+                awaiting_delivery = memory.awaiting(keys, receipt)
+                await _record_sent(connection, recipient, lease, notice.kind, awaiting_delivery, receipt)
         return lease is not None
 
     async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> RecipientLease | None:
@@ -141,7 +148,7 @@ class RecipientStore:
 
     async def record_sent(self, recipient: Recipient, lease: RecipientLease, kind: Kind, memory: Memory) -> None:
         async with self._database.transaction() as connection:
-            await _record_sent(connection, recipient, lease, kind, memory, None)
+            await _record_sent(connection, recipient, lease, kind, memory, receipt=None)
 
     async def record_failed(self, lease: RecipientLease, error: str, delay: timedelta) -> None:
         await self._database.execute("record_email_failed", *lease, error, delay)
@@ -158,11 +165,13 @@ class RecipientStore:
 async def _lease(
     connection: Connection, recipient: Recipient, token: UUID, duration: timedelta
 ) -> RecipientLease | None:
+    """Replace the recipient's lease token with `token`. Return None if another dispatcher has already replaced it."""
     lease = RecipientLease(recipient.tenant, recipient.address, token)
     return lease if await on(connection).fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
 
 
 async def _record_memory(connection: Connection, lease: RecipientLease, memory: Memory) -> None:
+    """Write the memory, and the two columns that repeat its open reports for earlier releases."""
     columns = older_releases.stored_form(memory), *older_releases.write_memory(memory)
     await on(connection).execute("record_memory", *lease, *map(_json, columns))
 
@@ -175,8 +184,9 @@ async def _record_sent(
     memory: Memory,
     receipt: UUID | None,
 ) -> None:
+    """Store the new memory, and charge the notice to the rate limit. A notice about a widespread failure is free."""
     limit = CUSTOMER_LIMIT if recipient.is_customer else TEAM_LIMIT
-    cost = limit.refill  # A notice's cost against the rate limit is a length of time.
+    cost = limit.refill  # The cost is the time that the rate limit needs to regain one notice.
     await _record_memory(connection, lease, memory)
     if kind in _WIDESPREAD:
         await on(connection).execute("record_widespread_notice", *lease, kind is Kind.WIDESPREAD_FAILURE)

@@ -36,6 +36,7 @@ async def read_installation_activity(connection: Connection, timeout: float | No
 async def _groups(
     connection: Connection, organizations: Sequence[str], timeout: float | None = None
 ) -> dict[str, list[CustomerGroup]]:
+    """Count each organization's customers, grouped by how recently they were active and by how they are failing."""
     groups: dict[str, list[CustomerGroup]] = {organization: [] for organization in organizations}
     rows = await on(connection).fetch("customer_groups", organizations, WINDOW_SECONDS, timeout=timeout)
     for organization, *group in rows:
