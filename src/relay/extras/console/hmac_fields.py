@@ -27,7 +27,7 @@ def submitted(form: Form, names: Iterable[str]) -> dict[str, str]:
 
 
 def edited_body(form: Form, stored: Mapping[str, Any] | None) -> dict[str, Any]:
-    """Return an endpoint's `hmac` as a request field, if the user edited it. Clearing its header removes it."""
+    """Return an endpoint's `hmac` as a request field, if the user edited it. Clearing `header` sets it to None."""
     edited = []
     for field, stored_text in form_values(stored).items():
         if form.has(field) and form.raw(field) != stored_text:

@@ -1,7 +1,7 @@
 """The tools that list problems, endpoints and sources. Assistants see their names, parameters and docstrings.
 
 A tool reads Relay's API through `reader`. Text that Relay did not write goes under the key `untrusted`, after
-`reader.redactor` has masked its secrets. `reader.enter` selects a tenant, and learns its secrets.
+`reader.redactor` has masked its secrets. `reader.enter` selects a tenant, and loads the secrets to mask.
 """
 
 from __future__ import annotations
@@ -51,13 +51,13 @@ def list_problems(reader: Reader) -> Json:
     signals: SignalsShown = reader.get("signals")
     health: EndpointHealthPage = reader.get("endpoint-health", limit=PAGE_SIZE)
     groups: DeadGroupPage = reader.get("dead-letters/groups", limit=MAX_ROWS)
-    unhealthy, waiting = [], []
+    unhealthy, backlogged = [], []
     for endpoint in health["data"]:
         if _is_unhealthy(endpoint, signals):
             unhealthy.append(endpoint)
         elif endpoint["pending"]:
-            waiting.append(endpoint)
-    waiting.sort(key=lambda endpoint: -endpoint["pending"])
+            backlogged.append(endpoint)
+    backlogged.sort(key=lambda endpoint: -endpoint["pending"])
     problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
     is_organization = signals.get("customers") or signals.get("customers_unmeasured")
     # Build this part first, because describing a problem or a backlog moves the reader to that row's tenant.
@@ -66,8 +66,8 @@ def list_problems(reader: Reader) -> Json:
         "dispatchers": signals["processes"]["dispatchers"],
         "late_seconds": signals["late_seconds"],
         "customers": _customers(signals),
-        "unhealthy_endpoints": [_unhealthy(reader, endpoint) for endpoint in unhealthy[:MAX_ROWS]],
-        "healthy_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in waiting[:MAX_ROWS]] or None,
+        "unhealthy_endpoints": [_status_with_error(reader, endpoint) for endpoint in unhealthy[:MAX_ROWS]],
+        "healthy_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in backlogged[:MAX_ROWS]] or None,
         "dead_letters": [_dead_letters(reader, group) for group in groups["data"]],
     }
     return {
@@ -78,7 +78,7 @@ def list_problems(reader: Reader) -> Json:
             omitted_rows(len(problems), "problems"),
             omitted_rows(len(backlogs), "backlogs"),
             omitted_rows(len(unhealthy), "unhealthy endpoints"),
-            omitted_rows(len(waiting), "endpoints with a backlog"),
+            omitted_rows(len(backlogged), "endpoints with a backlog"),
             "The server did not report every problem." if signals.get("problems_incomplete", True) else None,
             f"Only {PAGE_SIZE} endpoints were checked. Use list_endpoints." if health["next_cursor"] else None,
             "There are more groups of dead letters." if groups["next_cursor"] else None,
@@ -131,12 +131,14 @@ def _backlog(reader: Reader, backlog: LimitedBacklogShown) -> Json:
 
 
 def _customer_and_command(reader: Reader, row: OpenProblemShown | LimitedBacklogShown) -> Json:
+    """Move the reader to the row's tenant. Return that tenant and the row's suggested command."""
     reader.enter(row["tenant"])
     command = reader.redactor.command(row["command"])
     return {"customer": row["tenant"], "commands": [command] if command else None}
 
 
 def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
+    # The dead letters of a removed endpoint cannot be resent, so suggest listing them.
     arguments = ["dlq", "list"] if group["removed"] else ["events", "resend", "--state", "dead"]
     if group["consumer"]:
         arguments += ["--endpoint", group["consumer"]]
@@ -151,7 +153,8 @@ def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
     }
 
 
-def _unhealthy(reader: Reader, endpoint: EndpointHealthListed) -> Json:
+def _status_with_error(reader: Reader, endpoint: EndpointHealthListed) -> Json:
+    """Describe an unhealthy endpoint. Include its last error's text only if payloads may be shown."""
     status = _status(reader, endpoint)
     if reader.redactor.payloads and status["last_error"]:
         health: EndpointHealthShown = reader.get(f"endpoints/{endpoint['id']}/health")
@@ -160,7 +163,8 @@ def _unhealthy(reader: Reader, endpoint: EndpointHealthListed) -> Json:
 
 
 def _status(reader: Reader, endpoint: EndpointHealthListed | EndpointShown) -> Json:
-    # A disabled endpoint may need a recovery instead, which `explain_event` suggests.
+    """Describe an endpoint's state, with a command that resumes it if it is paused or recovers it if it is failing."""
+    # A disabled endpoint gets no command here. It may need a recovery, which the tool `explain_event` suggests.
     repairs: list[tuple[str, ...]] = []
     failing_since = endpoint.get("failing_since")
     if endpoint["state"] == "paused":

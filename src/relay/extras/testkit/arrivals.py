@@ -98,8 +98,8 @@ class ArrivalLog:
         self._counts: OrderedDict[str, int] = OrderedDict()
         self._latest: dict[str, Arrival] = {}
         self.total = 0
-        self.dropped = 0
-        self.forgotten_ids = 0
+        self.dropped = 0  # The number of requests that were evicted from the log.
+        self.forgotten_ids = 0  # The number of delivery ids whose counts were evicted.
         self.incomplete = 0
 
     def add(self, incoming: IncomingRequest) -> Arrival:

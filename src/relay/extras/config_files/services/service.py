@@ -38,7 +38,8 @@ from relay.web.problems import ErrorCode, invalid, reject
 
 @query()
 async def export_config(ctx: Context, *, brief: bool = False) -> Fields:
-    tenant, catalog = await _load_tenant(ctx), await load_catalog(ctx)
+    tenant = await _load_tenant(ctx)
+    catalog = await load_catalog(ctx)
     endpoints = await export_endpoints(ctx, tenant.config, brief=brief)
     sources = await export_sources(ctx, brief=brief)
     if brief:
@@ -71,10 +72,16 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, p
 
 
 async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
-    """Plan schemas before `strict_schemas` can require them, and settings before the endpoints that they govern."""
-    plan, config = Plan(ctx.deps.runtime, request.reset_omitted), request.config
+    """Build the plan for the sections that the file has.
+
+    The order matters. Schemas come before the setting `strict_schemas`, which can require them. Settings come before
+    the endpoints that they govern.
+    """
+    plan = Plan(ctx.deps.runtime, request.reset_omitted)
+    config = request.config
     tenant = await _load_tenant(ctx)
-    sections, settings = config.model_fields_set, tenant.config
+    sections = config.model_fields_set
+    settings = tenant.config
     if sections & {"event_types", "schemas"}:
         catalog = await load_catalog(ctx)
         await plan_event_types(plan, catalog, config.event_types, prune=request.prune and "event_types" in sections)
@@ -88,33 +95,44 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
         async with plan.checking("settings"):
             settings = await plan_settings(ctx, plan, tenant, config.settings)
     if settings.strict_schemas != tenant.config.strict_schemas:
-        plan.proposal.strict_schemas = settings.strict_schemas
+        plan.proposal.strict_schemas = settings.strict_schemas  # The proposal is the input of the preview.
     if sections & {"endpoints", "sources"}:
         await _plan_sources_and_endpoints(ctx, plan, request, settings, types, base_url)
     return plan
 
 
 async def _plan_sources_and_endpoints(
-    ctx: Context, plan: Plan, request: ConfigToApply, tenant: TenantConfig, types: set[str], base_url: str
+    ctx: Context, plan: Plan, request: ConfigToApply, settings: TenantConfig, types: set[str], base_url: str
 ) -> None:
     """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
     config = request.config
-    before = await load_routing(ctx, ctx.tenant)  # The current sources and endpoints, for the warnings about routing.
+    old_routing = await load_routing(ctx, ctx.tenant)
     sections = config.model_fields_set
-    pruned = sections if request.prune else set()
+    prunes_sources = request.prune and "sources" in sections
+    prunes_endpoints = request.prune and "endpoints" in sections
+
     # If the file omits a section, the tenant may have too many of its entries to load. Ask only for the relevant ones.
-    named = {str(entry["source"]) for entry in config.endpoints.values() if "source" in entry}
-    sources = await load_sources(ctx, None if "sources" in sections else named)
-    affected = {*config.sources, *(sources if "sources" in pruned else ())}
-    existing = await load_endpoints(ctx, None if "endpoints" in sections else affected)
-    await plan_sources(ctx, plan, sources, config.sources, base_url, prune="sources" in pruned)
-    entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
-    await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
-    plan.steps.sort(key=lambda step: step[0].section == "sources")  # The response lists sections in a file's order.
-    after = replace(before, sources=plan.sources, endpoints=plan.endpoints)
-    plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
+    # Passing None loads them all.
+    referenced_sources = {str(entry["source"]) for entry in config.endpoints.values() if "source" in entry}
+    old_sources = await load_sources(ctx, None if "sources" in sections else referenced_sources)
+    affected_sources = set(config.sources)
+    if prunes_sources:
+        affected_sources.update(old_sources)
+    old_endpoints = await load_endpoints(ctx, None if "endpoints" in sections else affected_sources)
+
+    await plan_sources(ctx, plan, old_sources, config.sources, base_url, prune=prunes_sources)
+    # A source's `forward_to` is shorthand for one more endpoint.
+    endpoint_entries = await expand_forwarding(plan, config.sources, config.endpoints, old_endpoints)
+    await plan_endpoints(ctx, plan, settings, old_endpoints, endpoint_entries, types, prune=prunes_endpoints)
+    # Move the sources' steps to the end, so that the response lists the sections in a file's order.
+    plan.steps.sort(key=lambda step: step[0].section == "sources")
+
+    new_routing = replace(old_routing, sources=plan.sources, endpoints=plan.endpoints)
+    plan.warnings += new_routing.warnings()
+    plan.warnings += new_routing.disconnected_since(old_routing)
+    plan.warnings += new_routing.unchecked(new_routing.sources)
     if request.dry_run:
-        await warn_of_adoptions(ctx, plan, sources.keys(), existing)
+        await warn_of_adoptions(ctx, plan, old_sources.keys(), old_endpoints)
 
 
 async def _load_tenant(ctx: Context) -> TenantRow:

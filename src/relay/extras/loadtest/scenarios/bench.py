@@ -168,13 +168,13 @@ async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
 async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], **components: ChildProcess) -> Baseline:
     """Wait for each baseline process's result and combine them."""
     before = await env.usage(**components)
-    lines = [client.read_json() for client in clients]
+    results = [client.read_json() for client in clients]
     usage = (await env.usage(**components)).since(before)
-    done = sum(int(line["done"]) for line in lines)
+    done = sum(int(result["done"]) for result in results)
     cost = usage.per_item(done)
     return Baseline(
-        rate=sum(float(line["done"]) / max(float(line["seconds"]), 1e-9) for line in lines),
-        client_us=sum(float(line["cpu_seconds"]) for line in lines) / done * 1e6,
+        rate=sum(float(result["done"]) / max(float(result["seconds"]), 1e-9) for result in results),
+        client_us=sum(float(result["cpu_seconds"]) for result in results) / done * 1e6,
         postgres_us=cost.us[POSTGRES],
         sink_us=cost.us.get("sink", 0.0),
         machine_us=cost.us[MACHINE],
@@ -193,7 +193,7 @@ async def wait_for_drain(
     """
     deadline = time.monotonic() + DRAIN_TIMEOUT_SECONDS
     before = await env.usage(sink=sink, dispatcher=dispatcher)
-    while not sink.counts().requests:
+    while not sink.counts().requests:  # Keep moving the starting point until the first request arrives.
         await asyncio.sleep(0.005)
         before = await env.usage(sink=sink, dispatcher=dispatcher)
         _raise_if_stalled(dispatcher, deadline)

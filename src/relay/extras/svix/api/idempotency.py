@@ -39,8 +39,9 @@ async def run_once(handler: Handler, request: Request) -> HttpResponse:
     """Run the handler, or return the response that it gave before. Errors are not stored."""
     deps = request.client.deps
     await request.unchecked_body()  # A slow upload must not use up the lease.
-    # The space keeps these keys apart from those of re-drives, which cannot contain one.
-    lease = KeyLease(request.client.caller.tenant, f"svix {_derive(request, b'id').hex()}", deps.runtime.entropy(16))
+    # The space keeps these keys apart from the idempotency keys of re-drives, which cannot contain one.
+    stored_key = f"svix {_derive(request, b'id').hex()}"
+    lease = KeyLease(request.client.caller.tenant, stored_key, deps.runtime.entropy(16))
     cipher = Fernet(urlsafe_b64encode(_derive(request, b"encryption")))
     if stored := await _claim(deps, lease):
         return HttpResponse(stored.status, JSON, cipher.decrypt(stored.body))

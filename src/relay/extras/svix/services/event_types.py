@@ -1,4 +1,4 @@
-"""Manage the event catalog as Svix's event types. A type that has only enforced schemas is not one of them."""
+"""Manage the event catalog as Svix's event types. They exclude a type that has schemas but no catalog entry."""
 
 from __future__ import annotations
 
@@ -26,7 +26,8 @@ async def create_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) 
             raise EventTypeExists
         return replace(old or CatalogEntry(), **fields)
 
-    return (await store_entry(ctx, name, decide))[0]
+    row, _ = await store_entry(ctx, name, decide)
+    return row
 
 
 @command()
@@ -44,8 +45,9 @@ async def change_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) 
             raise ProblemError(NO_SUCH_EVENT_TYPE)
         return replace(old, **fields)
 
-    await load_event_type(ctx, name)  # An invalid name is not found, rather than rejected.
-    return (await store_entry(ctx, name, decide))[0]
+    await load_event_type(ctx, name)  # This makes an invalid name a 404 instead of a validation error.
+    row, _ = await store_entry(ctx, name, decide)
+    return row
 
 
 @query(portal=True)

@@ -34,7 +34,8 @@ async def preview_subscription(visit: PageVisit) -> Impact | None:
         raise invalid_field("filter", errors["filter"])
     is_endpoint_form = visit.form.has("event_types")  # Otherwise, it is the filter's form.
     names = SUBSCRIPTION_FIELDS if is_endpoint_form else ("filter",)
-    if not (body := {name: edited[name] for name in names if name in edited}):
+    body = {name: edited[name] for name in names if name in edited}
+    if not body:
         return None
     previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), parse_body(EndpointChange, body))
     if is_endpoint_form:
@@ -43,7 +44,8 @@ async def preview_subscription(visit: PageVisit) -> Impact | None:
 
 
 async def preview_script(visit: PageVisit) -> Impact:
-    change = script_change((await current_endpoint(visit)).value, {name: visit.form.text(name) for name in FIELDS})
+    endpoint = (await current_endpoint(visit)).value
+    change = script_change(endpoint, {name: visit.form.text(name) for name in FIELDS})
     return (await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change)).impact
 
 

@@ -30,9 +30,9 @@ _PERIODS = {"Last hour": timedelta(hours=1), "Last 24 hours": timedelta(days=1),
 
 @dataclass(frozen=True, slots=True)
 class FilterMenu:
-    """A filter. `value` describes its current value, and `choices` are links as (URL, label).
+    """One filter's menu. `value` is the label of the current selection, and `choices` are links as (URL, label).
 
-    `suggestions` complete the text that the user types.
+    `suggestions` autocomplete the text that the user types.
     """
 
     name: str
@@ -44,12 +44,17 @@ class FilterMenu:
 
 
 async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[EventRow]) -> list[FilterMenu]:
-    """Return the filters. Their choices start with the values in `rows`, so their cost does not grow with the data."""
+    """Return the menus for a page of events. `listing` holds the page's current filters, and `rows` its events.
+
+    The choices come from `rows` and from bounded queries, so their cost does not grow with the data.
+    """
 
     def menu(name: str, label: str, choices: Mapping[str, str], suggestions: Sequence[str] = ()) -> FilterMenu:
-        links = [(listing.url((), path=None, **{name: value}), text) for value, text in choices.items()]
-        value, clear_url = listing.fields[name], listing.url((), path=None, **{name: ""})
-        return FilterMenu(name, label, choices.get(value, value), clear_url, links[:MAX_CHOICES], suggestions)
+        """Build the menu of the query parameter `name`. `choices` maps its values to their labels."""
+        links = [(_url_with(listing, {name: value}), text) for value, text in choices.items()]
+        selected = listing.fields[name]
+        clear_url = _url_with(listing, {name: ""})
+        return FilterMenu(name, label, choices.get(selected, selected), clear_url, links[:MAX_CHOICES], suggestions)
 
     sources = await list_sources(visit.client, PageQuery(limit=MAX_CHOICES), base_url(visit.request.scope))
     source_names = [*(source.name for source in sources.data), *sorted({row.source for row in rows})]
@@ -60,27 +65,32 @@ async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[Ev
     if visit.caller.is_organization or listing.fields["customer"]:
         menus.append(_customer_menu(listing, rows))
     menus.append(menu("source", "Source", {name: wording.source_label(name) for name in source_names}))
-    menus.append(menu("consumer", "Endpoint", await _endpoints(visit, listing, rows)))
+    menus.append(menu("consumer", "Endpoint", await _endpoint_labels(visit, listing, rows)))
     if listing.fields["event_id"]:
         menus.append(menu("event_id", "Event ID", {}))
     menus.append(FilterMenu("time", "Time", "", listing.url(since="", until=""), periods))
     return menus
 
 
+def _url_with(listing: ListRequest, parameters: Mapping[str, str]) -> str:
+    """Return the URL of the list's first page with these query parameters changed. An empty value removes one."""
+    return listing.url(cursors=(), path=None, **parameters)
+
+
 def _status_menu(listing: ListRequest) -> FilterMenu:
-    """Offer the event's states, and then those of a delivery. Choosing one replaces the other."""
-    labels = {"state": _STATES, "delivery_state": dict(wording.STATE_CHOICES)}
-    cleared = dict.fromkeys(labels, "")
-    choices = [
-        (listing.url((), path=None, **cleared | {name: value}), text)
-        for name, states in labels.items()
-        for value, text in states.items()
-    ]
-    chosen = [labels[name].get(value, value) for name, value in listing.given.items() if name in labels]
-    return FilterMenu("state", "Status", " · ".join(chosen), listing.url((), path=None, **cleared), choices)
+    """Build one menu for two query parameters: the event's state and a delivery's. Setting either clears the other."""
+    labels = {"state": _STATES, "delivery_state": dict(wording.STATE_CHOICES)}  # By parameter, and then by value.
+    both_cleared = dict.fromkeys(labels, "")
+    choices = []
+    for name, states in labels.items():
+        for value, text in states.items():
+            choices.append((_url_with(listing, both_cleared | {name: value}), text))
+    selected = [labels[name].get(value, value) for name, value in listing.given.items() if name in labels]
+    return FilterMenu("state", "Status", " · ".join(selected), _url_with(listing, both_cleared), choices)
 
 
 def _customer_menu(listing: ListRequest, rows: Sequence[EventRow]) -> FilterMenu:
+    """Offer the customers in `rows`, and the organization's own events, which the parameter `scope=own` selects."""
     in_rows = {row.customer for row in rows if row.customer}
     customers = sorted(in_rows, key=lambda customer: (customer.name, customer.id))
     choices = [(listing.url(customer=customer.id, scope=""), customer.name) for customer in customers[:MAX_CHOICES]]
@@ -93,7 +103,7 @@ def _customer_menu(listing: ListRequest, rows: Sequence[EventRow]) -> FilterMenu
     return FilterMenu("customer", "Customer", value, listing.url(customer="", scope=""), choices)
 
 
-async def _endpoints(visit: PageVisit, listing: ListRequest, rows: Sequence[EventRow]) -> dict[str, str]:
+async def _endpoint_labels(visit: PageVisit, listing: ListRequest, rows: Sequence[EventRow]) -> dict[str, str]:
     """Return the labels, by name, of some endpoints of the tenant or of the selected customer."""
     customer = rows[0].customer if rows and listing.fields["customer"] else None
     query = EndpointListQuery(limit=MAX_CHOICES, tenant=customer.id if customer else None)

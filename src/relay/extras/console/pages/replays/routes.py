@@ -28,7 +28,7 @@ PATH = "/console/replays"
 _FIELDS = ("since", "until", "types", "mode")
 _MODES = {
     "missing": "Events never sent to it",
-    LISTED: "Failed events",
+    LISTED: "Failed events",  # `mode_fields` turns this choice into the mode "failed" with `as_listed`.
     "failed": "Failed and discarded events",
     "all": "All events, even if delivered",
 }
@@ -62,7 +62,7 @@ async def start(visit: PageVisit) -> Response:
     }
     try:
         new = parse_body(ReplayNew, body)
-        if not new.dry_run:  # After a count, the user may go back and submit the same form.
+        if not new.dry_run:  # After a dry run, the user may go back and submit the same form.
             await visit.reject_duplicate()
         replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), new)
     except ProblemError as rejection:

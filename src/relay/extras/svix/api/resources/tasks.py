@@ -33,7 +33,7 @@ from relay.web.responses import HttpResponse
 
 RECOVERY_PERIOD = timedelta(days=14)
 
-_FAIL = 2
+_FAILED_STATUS = 2
 """Svix's status of a failed message."""
 
 _TASKS = {
@@ -77,8 +77,8 @@ async def recover(request: Request) -> HttpResponse:
     if end - period.since > RECOVERY_PERIOD + CLOCK_TOLERANCE:
         raise invalid(("body", "since"), f"The period can be at most {RECOVERY_PERIOD.days} days long.")
     if period.until is not None and period.until <= period.since:
-        # For an empty period, Svix starts a task that finds nothing. Relay would reject the period, so use a second
-        # that is earlier than any message.
+        # For an empty period, Svix starts a task that finds nothing. Relay would reject the period, so substitute a
+        # one-second period that is earlier than any message.
         period.since, period.until = relay_ids.EPOCH, relay_ids.EPOCH + timedelta(seconds=1)
     return await _start(request, period, ReplayMode.FAILED)
 
@@ -98,8 +98,9 @@ async def bulk_replay(request: Request) -> HttpResponse:
     for name, value in unsupported.items():
         if value is not None:
             raise invalid(("body", name), "This filter is not supported. Use eventTypes, status, since or until.")
-    if given.status not in (None, _FAIL):
-        raise invalid(("body", "status"), f"Only {_FAIL} (fail) is supported. Omit the status to replay all messages.")
+    if given.status not in (None, _FAILED_STATUS):
+        detail = f"Only {_FAILED_STATUS} (fail) is supported. Omit the status to replay all messages."
+        raise invalid(("body", "status"), detail)
     mode = ReplayMode.ALL if given.status is None else ReplayMode.FAILED
     return await _start(request, given, mode, given.event_types or [ALL])
 
