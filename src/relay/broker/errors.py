@@ -95,13 +95,11 @@ def translate_error(error: Exception, *, display_url: str, stream: str, timeout:
     elif isinstance(error, AuthenticationError):
         reason, message = "WRONGPASS", _MESSAGES["WRONGPASS"]
     elif isinstance(error, (TimeoutError, SocketTimeout)):
-        reason, message = (
-            "timeout",
-            f"did not respond within {timeout:g} s{_TLS_HINT if display_url.startswith('rediss') else ''}",
-        )
+        tls_hint = _TLS_HINT if display_url.startswith("rediss") else ""
+        reason, message = "timeout", f"did not respond within {timeout:g} s{tls_hint}"
     elif any(text in str(error) for text in _ID_EXHAUSTED_ERRORS):
         reason, message = "last_id", _ID_EXHAUSTED.format(stream=stream)
-    elif "unknown command" in str(error):  # The original message includes the arguments.
+    elif "unknown command" in str(error):  # Do not quote this error, because it has the command's arguments.
         asked_sentinel = "sentinel" in str(error).lower()
         reason, message = ("no_sentinel", _NOT_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
     elif isinstance(error, ResponseError):

@@ -26,10 +26,10 @@ _LEAF, _LOCAL_ROUTE = "|-- ", "/32 host LOCAL"
 
 _IFCONFIG_ADDRESS = re.compile(r"^\s*inet6? (?:addr: ?)?([0-9a-f:.]+)", re.MULTILINE)
 
+# Offsets in `struct tcp_info`, available since Linux 4.1.
 _BYTES_ACKED = slice(120, 128)
 _BYTES_RECEIVED = slice(128, 136)
 _INFO_BYTES = 136
-"""Offsets in `struct tcp_info`, available since Linux 4.1."""
 
 
 @contextmanager

@@ -32,7 +32,7 @@ Outgoing = OutboundRequest | Message
 
 @dataclass(frozen=True, slots=True)
 class Platforms:
-    """The operator's settings for other companies' services. A chat's field is the base URL of its API."""
+    """The operator's settings for other companies' services. Each chat platform's field is its API's base URL."""
 
     telegram: str = "https://api.telegram.org"
     discord: str = "https://discord.com/api"
@@ -110,7 +110,7 @@ OPTIONAL_FIELDS: Mapping[str, object] = {
     "event_type_header": None,
     "user_agent": None,
 }
-"""The endpoint fields that a transport may lack. It then accepts only an empty value or the one given here."""
+"""The endpoint fields that not every transport supports. An unsupported one must be empty or have the value here."""
 
 
 class TransportDriver(ABC):
@@ -156,8 +156,8 @@ class TransportDriver(ABC):
         return bool(separator) and scheme.lower() in self.schemes
 
     def recognizes(self, url: str, credentials: Collection[str]) -> bool:
-        """Return whether a request with this URL and these credential objects, but no `transport`, means this one."""
-        # A name that is not a scheme, as in rabbitmq://, gets this driver's error about the URL's form.
+        """Return whether a URL and its credentials' names imply this transport, when a request names no transport."""
+        # Also match the driver's name used as a scheme, as in rabbitmq://, so that this driver explains the right form.
         return self.has_scheme(url) or (bool(self.schemes) and url.lower().startswith(f"{self.name}://"))
 
     def defaults_for(self, url: str) -> Mapping[str, object]:

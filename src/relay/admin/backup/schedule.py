@@ -1,8 +1,8 @@
 """Write daily backups for `relay up`, and rotate them.
 
-A backup is due when the newest file is a day old, so a restart or a lost file needs no special care. Only files that
-the database has recorded count. Old ones are deleted only after a new one is on disk. A failure or a stall is logged,
-stored and retried, and never stops Relay.
+A backup is due when the newest file is a day old, so a restart or a lost file needs no special care. A file is
+ignored unless the database has recorded it. Old files are deleted only after a new one is on disk. A failure or a stall
+is logged, stored and retried, and never stops Relay.
 
 An installation's numbered backups are its series. A copy of the installation has the same series ID, so each check
 renews a claim on the series, in the database and in the directory. If the directory has a later claim than the
@@ -62,18 +62,20 @@ class Schedule:
     stall_seconds: float = STALL_SECONDS
 
     async def run(self, runtime: Runtime) -> None:
+        """Repeat `check` until canceled, with exponential backoff after failures."""
         await runtime.sleep(START_SECONDS)
-        retry = CHECK_SECONDS
+        backoff = CHECK_SECONDS
         while True:
-            started = runtime.monotonic()
+            check_started = runtime.monotonic()
             try:
                 delay = await self.check(runtime.now())
-                retry = CHECK_SECONDS
+                backoff = CHECK_SECONDS
             except CannotRun as error:
                 self.warn(f"The daily backup failed and will be retried. {error}")
-                # Retention waits for a backup's locks, so a long attempt gets a long pause.
-                delay = min(max(retry, runtime.monotonic() - started), MAX_RETRY_SECONDS)
-                retry = min(2 * retry, MAX_RETRY_SECONDS)
+                # A backup's locks block retention, so a long attempt is followed by a long pause.
+                attempt_seconds = runtime.monotonic() - check_started
+                delay = min(max(backoff, attempt_seconds), MAX_RETRY_SECONDS)
+                backoff = min(2 * backoff, MAX_RETRY_SECONDS)
             except Exception:
                 logging.getLogger("relay").exception("notice", extra={"fields": {"detail": "The backup crashed."}})
                 delay = MAX_RETRY_SECONDS
@@ -101,11 +103,12 @@ class Schedule:
         return backups.INTERVAL.total_seconds() if is_still_due else CHECK_SECONDS
 
     async def _update(self, installation: Installation, store: BackupStore, now: datetime) -> BackupFile | None:
-        """Write and delete files as needed, and return the newest."""
+        """Write a backup if one is due, and then delete old ones. Return the newest backup."""
         files = await self._claim(store, now)
         newest = await self._record_files(store, files, now)
         if backups.is_due(newest, now):
             await self._write(installation, store, files, backups.next_file(files.series.id, newest, now))
+            # Read the series again, because it now lists the new file.
             files = SeriesDirectory(self.directory, await store.series())
             newest = await self._record_files(store, files, now)
             await in_thread(files.rotate)
@@ -118,13 +121,13 @@ class Schedule:
         await in_thread(files.prepare)
         claim = backups.renew_claim(files.series, await in_thread(files.read_claim), new_claim)
         if claim is None:
-            inherited = files.series.id
+            old_series_id = files.series.id
             files = SeriesDirectory(self.directory, await store.start_series())
             claim = new_claim
             self.warn(
                 f"Another copy of this installation has used {self.directory}, so this one's backups now have the ID "
-                f"{files.series.id}. If that copy is gone, delete the files with the ID {inherited} when you no longer "
-                "need them."
+                f"{files.series.id}. If that copy is gone, delete the files with the ID {old_series_id} when you no "
+                "longer need them."
             )
         await in_thread(files.delete_partial_files)
         # The database comes first. Otherwise a crash would leave a claim that looks like another copy's.
@@ -158,11 +161,13 @@ class Schedule:
                 raise CannotRun(f"A new backup {describe_obstacles(obstacles)}")
             with suppress(OSError):  # Some network file systems allow only their own clock.
                 await in_thread(partial(os.utime, file, (backup.at.timestamp(), backup.at.timestamp())))
-            await store.record_file(files.series.id, backup.name)  # First, so that a crash leaves no unrecorded file.
+            # Record the file before it gets its final name, so that a crash leaves no unrecorded backup.
+            await store.record_file(files.series.id, backup.name)
         keys = "RELAY_SECRET_KEYS" if self.settings.secret_keys else self.settings.data_dir / KEY_FILE
         self.log(f"Wrote {path} ({format_size(dump.size)}). A restore also needs {keys}, so keep a copy elsewhere.")
 
     def _headroom(self) -> Headroom | None:
+        """Return the free space that a backup must leave for the embedded database, or None for an external one."""
         if self.settings.database_url is not None:
             return None
         data_dir = self.settings.data_dir.expanduser()
@@ -207,6 +212,7 @@ def _check_location(settings: Settings, directory: Path, warn: LogMessage, *, co
 
 
 async def _register(settings: Settings, directory: Path | None, warn: LogMessage) -> None:
+    """Store the backup settings in the database, and warn if the backups have stopped."""
     name = None if directory is None else str(directory)
     try:
         async with find_installation(settings).database("relay up", 1, timeout=STATEMENT_SECONDS) as database:

@@ -28,7 +28,10 @@ async def diagnose_size(database: Database, periods: RetentionPeriods) -> Findin
         f"{size}. Its projected size is {format_size(growth.projected_bytes(periods))}, at "
         f"{growth.events / growth.days:,.0f} events a day and {periods.delivered_days}-day retention"
     )
-    if disk is None or not disk.days_left:  # The disk check reports a volume that is already full.
+    # `days_left` is the time until the volume is full. If that is zero, the separate disk check reports it.
+    if disk is None or not disk.days_left:
         return (ok("size", text),)
     text = f"{text}. That does not fit on the volume. {format_days_left(disk.days_left)}"
-    return (warning("size", f"{text}. {REMEDY}") if disk.days_left < LOW_DAYS else ok("size", text),)
+    if disk.days_left < LOW_DAYS:
+        return (warning("size", f"{text}. {REMEDY}"),)
+    return (ok("size", text),)

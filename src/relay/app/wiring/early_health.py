@@ -28,7 +28,8 @@ async def _health_check(scope: Scope, deps: ServiceDeps) -> HttpResponse | None:
         case "GET" | "HEAD", "/healthz", _:
             return HttpResponse(200, JSON, b'{"status":"ok"}')
         case "GET" | "HEAD", "/readyz", (b"" | b"for=intake") as query:
-            shown = await check_readiness(deps, ingest_only=bool(query))
-            return HttpResponse(200 if shown.ready else 503, JSON, shown.model_dump_json(exclude_none=True).encode())
+            readiness = await check_readiness(deps, ingest_only=bool(query))
+            body = readiness.model_dump_json(exclude_none=True).encode()
+            return HttpResponse(200 if readiness.ready else 503, JSON, body)
         case _:
             return None

@@ -1,7 +1,7 @@
 """The options of `relay sources` that apply to a source with a provider.
 
 A provider is a vendor's rules for signatures and event types. The `--hmac-*` flags describe a custom signature, and
-endpoints share them. The `*_FIELD_OPTIONS` tables give the flag that an error names instead of each request field.
+endpoints share them. The `*_FIELD_OPTIONS` tables map request fields to flags, so that errors can name the flag.
 """
 
 from __future__ import annotations
@@ -35,8 +35,8 @@ def _flag(name: str) -> str:
     return "--" + name.replace("_", "-")
 
 
-def _option(field: OptionField, parent: str = "") -> Callable[[F], F]:
-    flag = _flag(parent + field.name)
+def _option(field: OptionField, prefix: str = "") -> Callable[[F], F]:
+    flag = _flag(prefix + field.name)
     if field.kind is bool:
         return click.option(f"{flag}/--no-{flag[2:]}", default=None, help=field.help)
     if field.choices:

@@ -16,6 +16,7 @@ def printable(text: str) -> str:
 
 
 def _is_harmless(char: str) -> bool:
+    # The category Zs holds the spaces, such as the no-break space.
     return char.isprintable() or char in _JOINERS or unicodedata.category(char) == "Zs"
 
 

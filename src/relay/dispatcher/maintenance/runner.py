@@ -41,7 +41,8 @@ class MaintenanceLoop:
         self, runtime: Runtime, emit: Listener, wait_for_work: Callable[[Loop], Awaitable[None]] | None = None
     ) -> None:
         """Take steps until canceled. `wait_for_work` extends each interval while the loop has nothing to do."""
-        maximum, previous_duration = self.max_interval or self.interval, 0.0
+        maximum = self.max_interval or self.interval
+        previous_duration = 0.0
         while True:
             started = runtime.monotonic()
             result = await self.step()

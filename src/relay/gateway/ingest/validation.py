@@ -107,7 +107,8 @@ class PayloadValidator:
             return error.problem
 
     async def _validate(self, request: ValidationRequest) -> Validated | Problem:
-        changes = 0
+        """Validate against the cached catalog. If the payload fails and the catalog is outdated, try the new one."""
+        catalog_changes = 0
         while True:
             routes = await self.route_cache.current()
             catalog = routes.catalog
@@ -115,25 +116,25 @@ class PayloadValidator:
             if not isinstance(result, Problem):
                 return Validated(result, catalog.version)
             # Before rejecting the payload, check that it was validated against the latest schemas.
-            newest, is_key_used = await self._schemas.check_before_rejecting(
+            newest_version, is_key_used = await self._schemas.check_before_rejecting(
                 request.tenant, request.source, request.key
             )
             if is_key_used:
                 # The append will replay the original response or report a conflict.
                 return Validated(None, catalog.version)
-            changes += 1
-            if newest == catalog.version or changes > MAX_CATALOG_CHANGES:
+            catalog_changes += 1
+            if newest_version == catalog.version or catalog_changes > MAX_CATALOG_CHANGES:
                 self.producers.record_violation(request)
                 return result
             self.route_cache.invalidate(routes)
 
     async def _validate_with(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | Problem | None:
         """Return the name of the matching schema, None if no schema applies, or the violation."""
-        name = select_schema(catalog, request)
-        if not isinstance(name, SchemaName):
-            return name
-        errors = await self._payload_errors(request.tenant, schema_owner(catalog, request), name, request.payload)
-        return violation(describe_mismatch(name, errors), errors) if errors else str(name)
+        selected = select_schema(catalog, request)
+        if not isinstance(selected, SchemaName):  # It is None or a `Problem`.
+            return selected
+        errors = await self._payload_errors(request.tenant, schema_owner(catalog, request), selected, request.payload)
+        return violation(describe_mismatch(selected, errors), errors) if errors else str(selected)
 
     async def _payload_errors(self, tenant: str, owner: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
         """Validate a payload of `tenant`. `owner` is the tenant that has the schema, which may be its organization."""
@@ -153,6 +154,7 @@ class PayloadValidator:
             except ValueError:
                 # Let the sandbox report invalid JSON and handle numbers that are too long to format here.
                 pass
+        # The sandbox also lists the errors of a payload that failed the check above.
         try:
             return await self._pool.validate(tenant, loaded.text, payload, owner=owner)
         except ValidationLimitExceeded:
@@ -175,7 +177,7 @@ class PayloadValidator:
         return await asyncio.shield(task)
 
     async def _load(self, tenant: str, name: SchemaName) -> _LoadedSchema:
-        # The cached catalog can still list a withdrawn version.
+        # This also finds a withdrawn version, which the cached catalog can still list.
         stored = await self._schemas.read_own(tenant, name)
         if stored is None:
             raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
@@ -188,13 +190,15 @@ class PayloadValidator:
         return loaded
 
     async def _prepare(self, tenant: str, text: bytes) -> _LoadedSchema:
+        """Have the sandbox check and weigh a schema. Compile it here too if it is cheap enough for the event loop."""
         try:
             analysis = await self._pool.check_schema(tenant, text, is_stored=True)
         except ValidationLimitExceeded:
             analysis = [FieldError("", "it takes too long to compile")]
         if not isinstance(analysis, AcceptedSchema):
             # Another version of Relay accepted this schema, or it was written directly to the database.
-            return _LoadedSchema(text, 0, None, [FieldError("", f"{UNUSABLE}: {analysis[0].detail}")])
+            errors = [FieldError("", f"{UNUSABLE}: {analysis[0].detail}")]
+            return _LoadedSchema(text, weight=0, compiled=None, errors=errors)
         if analysis.weight is None or analysis.weight > MAX_INLINE_WEIGHT:
-            return _LoadedSchema(text, 0, None)
+            return _LoadedSchema(text, weight=0, compiled=None)
         return _LoadedSchema(text, analysis.weight, compile_schema(parse_json(text)))

@@ -13,7 +13,7 @@ from relay.settings.conninfo.syntax import InvalidConninfo, split
 
 
 def startup_options(options: str, settings: Mapping[str, str]) -> str:
-    """Append server settings to the value of an `options` parameter. They override the settings that it has."""
+    """Append server settings to the value of an `options` parameter. They override any that it already sets."""
     arguments = [options] if options else []
     for name, value in settings.items():
         escaped = re.sub(r"[\s\\]", r"\\\g<0>", f"{name}={value}")  # Put a backslash before spaces and backslashes.
@@ -34,7 +34,7 @@ def with_defaults(text: str, environ: Mapping[str, str]) -> str:
     if environ.get("PGREQUIRESSL") == "1":
         defaults.setdefault("sslmode", "require")
     if service := given.get("service", defaults.get("service")):
-        defaults |= _service(service, environ)
+        defaults |= _read_service_entry(service, environ)
     merged = {name: value for name, value in (defaults | given).items() if name != "service"}
     if merged == given:
         return text
@@ -47,7 +47,7 @@ def with_defaults(text: str, environ: Mapping[str, str]) -> str:
     return url
 
 
-def _service(name: str, environ: Mapping[str, str]) -> Mapping[str, str]:
+def _read_service_entry(name: str, environ: Mapping[str, str]) -> Mapping[str, str]:
     paths = [Path(environ.get("PGSERVICEFILE") or Path(environ.get("HOME", "/"), ".pg_service.conf"))]
     if directory := environ.get("PGSYSCONFDIR"):
         paths.append(Path(directory, "pg_service.conf"))

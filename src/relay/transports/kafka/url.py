@@ -63,7 +63,7 @@ def parse_kafka_url(url: str) -> KafkaUrl | EgressRejection:
     """Check a URL's syntax. This does not apply the egress policy."""
     scheme, _, rest = url.partition("://")
     servers, _, path = rest.partition("/")
-    topic, has_query, query = path.partition("?")
+    topic, question_mark, query = path.partition("?")
     if scheme.lower() not in SCHEMES:
         return EgressRejection(EgressRejectionReason.SCHEME, f"a Kafka URL has the form {URL_FORMAT}")
     if "@" in rest:
@@ -73,7 +73,7 @@ def parse_kafka_url(url: str) -> KafkaUrl | EgressRejection:
         detail = "the URL must end with /TOPIC, which has up to 249 letters, digits, periods, underscores and hyphens"
         return EgressRejection(EgressRejectionReason.MALFORMED, detail)
     parameter, _, region = query.partition("=")
-    if has_query and not (parameter == "region" and is_aws_region(region)):
+    if question_mark and not (parameter == "region" and is_aws_region(region)):
         detail = "the URL's only parameter is the AWS region for `aws`, as in ?region=eu-west-1"
         return EgressRejection(EgressRejectionReason.MALFORMED, detail)
     if servers.count(",") >= MAX_BROKERS:

@@ -26,9 +26,9 @@ _DEFAULTS: Mapping[str, object] = {**CHAT_DEFAULTS, "rate_per_second": 1.0}
 _MAX_TEXT_LENGTH = 4000
 """The longest message that Slack recommends."""
 
-_PLAIN = {"mrkdwn": False, "unfurl_links": False, "unfurl_media": False}
+_NO_FORMATTING = {"mrkdwn": False, "unfurl_links": False, "unfurl_media": False}
 
-_MENTION_START = re.compile("<(?=[!@#])")
+_MENTION_START = re.compile("<(?=[!@#])")  # As in <!channel>, <@U123> or <#C123>.
 _WEBHOOK = re.compile(r"[TE][A-Z0-9]{1,31}/B[A-Z0-9]{1,31}")
 _TIMESTAMP = re.compile(r"[0-9]{1,12}\.[0-9]{6}")
 _ERROR_NAME = re.compile(rb"[a-z_]{1,64}")
@@ -97,14 +97,14 @@ class SlackDriver(ChatDriver):
         return f"/services/{chat.id}/{token}"
 
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
-        return {"text": _text(claimed), **_PLAIN}
+        return {"text": _text(claimed), **_NO_FORMATTING}
 
     def notice_message(self, notice: ChatNotice) -> Mapping[str, object]:
         # Slack shows the block. It uses `text` for notifications.
         notice = notice.shortened_until(
-            lambda candidate: text_length(_fallback(candidate), LengthUnit.UTF16) <= _MAX_TEXT_LENGTH
+            lambda candidate: text_length(_notification_text(candidate), LengthUnit.UTF16) <= _MAX_TEXT_LENGTH
         )
-        return {"text": _fallback(notice), "blocks": [_rich_text(notice)], **_PLAIN}
+        return {"text": _notification_text(notice), "blocks": [_rich_text(notice)], **_NO_FORMATTING}
 
     def address(self, chat: Chat, message: Mapping[str, object]) -> Mapping[str, object]:
         return message if chat.thread_id is None else {**message, "thread_ts": chat.thread_id}
@@ -129,7 +129,7 @@ def _text(claimed: ClaimedDelivery) -> str:
     return _TRUNCATED_ENTITY.sub("", text)
 
 
-def _fallback(notice: ChatNotice) -> str:
+def _notification_text(notice: ChatNotice) -> str:
     return html.escape(notice.plain_text, quote=False)
 
 

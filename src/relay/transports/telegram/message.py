@@ -15,10 +15,12 @@ from relay.transports.chat.written import MessageFields, check_limit
 MAX_TEXT_LENGTH = 4096
 """Maximum message length in UTF-16 units. Telegram documents this unit, although its servers count code points."""
 
-# This matches `@name`, whose underscores Markdown may escape, and `tg://user?id=1`. An `@` in a link's path is
-# harmless, so it matches without the group `stem`, which `Authorship` ignores.
+# A mention is `@name` or `tg://user?id=1`. `Authorship` ignores any match that lacks the group `stem`.
 _MENTION = re.compile(
-    r"https?://[\w.-]+(?:/[\w.-]+)*/@|(?P<stem>(?<![a-z0-9])@|tg://user)(?:(?<=@)(?:\\_|\w){3,}|(?<!@)[\w/?=\\]*)",
+    r"https?://[\w.-]+(?:/[\w.-]+)*/@"  # An `@` in a link's path is harmless, so this has no stem.
+    r"|(?P<stem>(?<![a-z0-9])@|tg://user)"
+    r"(?:(?<=@)(?:\\_|\w){3,}"  # After `@` comes a name, whose underscores Markdown may escape.
+    r"|(?<!@)[\w/?=\\]*)",  # After `tg://user` comes the rest of that link.
     re.IGNORECASE | re.ASCII,
 )
 # The markup, which does not count toward the limit. These may match too much, so no valid message is rejected.
@@ -41,16 +43,27 @@ FIELDS = MessageFields(
 
 
 def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
+    """Return the message to send. `authorship` tells the script's own mentions from the copied ones."""
     if message.get("parse_mode"):
-        # Markup is never cut, because that would break it. The limit applies to the text without it.
-        text = authorship.disarm(message["text"], _MENTION)
-        markup = _HTML if str(message["parse_mode"]).lower() == "html" else _MARKDOWN
-        check_limit(len(markup.sub("", text).strip()), MAX_TEXT_LENGTH, "characters")
-        return {**message, "text": text}
+        return _finish_with_markup(message, authorship)
+    return _finish_plain(message, authorship)
+
+
+def _finish_with_markup(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
+    """Disarm mentions in HTML or Markdown. A text that is too long is rejected, because cutting could break it."""
+    text = authorship.disarm(message["text"], _MENTION)
+    markup = _HTML if str(message["parse_mode"]).lower() == "html" else _MARKDOWN
+    visible_text = markup.sub("", text).strip()
+    check_limit(len(visible_text), MAX_TEXT_LENGTH, "characters")
+    return {**message, "text": text}
+
+
+def _finish_plain(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
+    """Truncate the text and its entities, and disarm each copied mention by formatting it as code."""
     text = truncate(message["text"], MAX_TEXT_LENGTH, LengthUnit.UTF16)
-    written = message.get("entities", [])
-    entities = [*written] if isinstance(written, list) else [written]
-    # Telegram finds no mention in code. Unlike a change to the text, that keeps the other entities' offsets.
+    script_entities = message.get("entities", [])
+    entities = [*script_entities] if isinstance(script_entities, list) else [script_entities]
+    # Telegram ignores mentions in code. Changing the text instead would shift the other entities' offsets.
     for match in authorship.copied_mentions(message["text"], _MENTION):
         if match.start() < len(text):
             offset = text_length(text[: match.start()], LengthUnit.UTF16)

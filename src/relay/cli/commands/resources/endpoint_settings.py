@@ -87,7 +87,8 @@ def create(
     slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic. For a queue or
     bucket, use its scheme, such as sqs://, and its credential flags.
     """
-    if [pull, url is not None, url_option is not None].count(True) != 1:
+    destinations_given = sum([pull, url is not None, url_option is not None])
+    if destinations_given != 1:
         raise click.UsageError("Give either one URL or --pull.")
     body = read_body({**given, "url": url_option if url is None else url}, streams)
     if pull:
@@ -156,8 +157,8 @@ def update(
 
     To change the secret, use `relay endpoints rotate-secret`.
     """
-    names_one = endpoint is not None
-    if every == names_one:
+    has_endpoint = endpoint is not None
+    if every == has_endpoint:
         raise click.UsageError("Give either one endpoint's ID or name, or --all.")
     if given["where"] and not every:
         raise click.UsageError("--where needs --all.")
@@ -169,6 +170,8 @@ def update(
 
 
 def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdit, *, dry_run: bool) -> None:
+    """Update the endpoint at `path` and print the changes. A dry run prints their effect on recent events instead."""
+
     @cache
     def current() -> EndpointShown:
         return relay.call("GET", path)
@@ -184,7 +187,8 @@ def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdi
         return
     before = None if streams.json else current()
     with previewing(relay, streams, path, body) if edit.can_affect_events else nullcontext():
-        current.cache_clear()  # A preview can take seconds. Keep a header that someone added meanwhile.
+        # A preview can take seconds. Read the endpoint again, to keep any header that someone added meanwhile.
+        current.cache_clear()
         changed: EndpointShown = relay.call("PATCH", path, body=edit.body_for(current))
     streams.mark_done("the endpoint was updated")
     if before is None:
@@ -197,7 +201,7 @@ def _update_one(relay: ApiClient, streams: Streams, path: str, edit: EndpointEdi
 def _warn_of_resets(
     relay: ApiClient, streams: Streams, edit: EndpointEdit, endpoint: EndpointShown, *, unsaved: Mapping[str, object]
 ) -> None:
-    """Warn as if the endpoint already had the `unsaved` values of a dry run."""
+    """Print the warnings about `--reset`. `unsaved` holds a dry run's values, which count as already applied."""
     if edit.reset:
         with best_effort(streams):
             streams.warn(*reset_warnings(relay, edit, endpoint["tenant"], {**endpoint, **unsaved}))
@@ -248,12 +252,12 @@ def test_transformation(
     **files: str | None,
 ) -> None:
     """Show the request that a script produces, without saving or sending anything. Exit with 1 if it fails."""
-    sample = files["payload_file"]
-    if bool(receipt) == bool(event_type) or (receipt and sample):
+    sample_file = files["payload_file"]
+    if bool(receipt) == bool(event_type) or (receipt and sample_file):
         raise click.UsageError("Use either --receipt, or --type with an optional --payload-file.")
     if list(files.values()).count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
-    payload = msgspec.Raw(b"{}" if sample is None else read_file(sample, decode_json, streams))
+    payload = msgspec.Raw(b"{}" if sample_file is None else read_file(sample_file, decode_json, streams))
     event: dict[str, object] = {"receipt_id": receipt} if receipt else {"type": event_type, "payload": payload}
     body = msgspec.json.encode({**event, "transformation": read_transformation(files, streams)})
     tested: TransformationTested = relay.call(
@@ -269,7 +273,7 @@ def test_transformation(
     elif not tested["error"]:
         _print_request(tested.get("request") or tested, streams)  # Version 0.3.0 returns only the script's output.
     if error := tested["error"]:
-        if not (receipt or sample):
+        if not (receipt or sample_file):
             streams.note("The sample payload was {}. To test a real one, use --receipt or --payload-file.")
         place = f" at line {error['line']}" if error["line"] else ""
         raise CommandFailed(f"The script failed{place}: {printable(error['message'])}")
@@ -313,12 +317,13 @@ def rotate_secret(
 
     For a chat endpoint, pass the new token with --secret-file. It takes effect immediately.
     """
-    token = read_secret(secret_file, streams) if secret_file else None
-    body = {name: value for name, value in (("secret", token), ("overlap_seconds", overlap)) if value is not None}
+    given_secret = read_secret(secret_file, streams) if secret_file else None
+    fields = {"secret": given_secret, "overlap_seconds": overlap}
+    body = {name: value for name, value in fields.items() if value is not None}
     path = endpoint_path(relay, endpoint)
     current: EndpointShown = relay.call("GET", path)
     if not (force or keeps_oldest_secret(current["signature"], current.get("hmac"), overlap)):
-        check_overlap(current, "signs")
+        check_overlap(current, verb="signs")  # This asks before the rotation expires the previous secret early.
     check_single_signature(current, overlap, streams, force=force)
     rotated: SecretRotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)
     overlap_end = rotated["previous_secret_expires_at"]
@@ -329,7 +334,7 @@ def rotate_secret(
             f"the secret was rotated (requests are also signed with the old one until {overlap_end}; "
             "to rotate again before then, run `relay endpoints rotate-secret --force`)"
         )
-    _mask_given_secret(rotated, token, streams)
+    _mask_given_secret(rotated, given_secret, streams)
     show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
     # For other signature profiles, `check_single_signature` has already printed the only warning.
     if current["signature"] in ("stripe", "github"):

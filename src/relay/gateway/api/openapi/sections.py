@@ -1,4 +1,4 @@
-"""Group the operations of the API reference by the manual's words, with the everyday ones first.
+"""Group the API reference's operations into sections. They use the manual's terms, and the most used come first.
 
 Sections are independent of the OpenAPI tags, which cannot change because generators name their classes after them.
 Every operation belongs to exactly one section.

@@ -15,16 +15,16 @@ from relay.web.problems import ErrorCode, reject
 from relay.web.source_types import check_type
 
 
-class _Typed(msgspec.Struct):
+class _StringType(msgspec.Struct):
     type: str | msgspec.UnsetType = msgspec.UNSET
 
 
-class _Untyped(msgspec.Struct):
+class _AnyType(msgspec.Struct):
     type: msgspec.Raw = msgspec.Raw(b"")
 
 
-_decode = allow_lone_surrogates(msgspec.json.Decoder(_Typed).decode)
-_decode_untyped = allow_lone_surrogates(msgspec.json.Decoder(_Untyped).decode)
+_decode_string_type = allow_lone_surrogates(msgspec.json.Decoder(_StringType).decode)
+_decode_any_type = allow_lone_surrogates(msgspec.json.Decoder(_AnyType).decode)
 
 
 def read_event_type(headers: Headers, payload: bytes) -> str:
@@ -45,11 +45,11 @@ def read_event_type(headers: Headers, payload: bytes) -> str:
 def _read_payload_type(payload: bytes) -> str:
     """Return the top-level string `type`, or "" if there is none. The last duplicate wins."""
     try:
-        event_type = decode_json(_decode, payload).type
+        event_type = decode_json(_decode_string_type, payload).type
     except msgspec.ValidationError:
         try:
             # Decoding may have stopped at a `type` that is not a string, which a later duplicate can override.
-            return decode_string(decode_json(_decode_untyped, payload).type) or ""
+            return decode_string(decode_json(_decode_any_type, payload).type) or ""
         except msgspec.ValidationError:
             raise reject(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
     return "" if event_type is msgspec.UNSET else event_type

@@ -99,6 +99,7 @@ class IngestHandler(ABC):
             logger.exception("event_met_bug")
             self._count_problem(INTERNAL_ERROR)
             response = INTERNAL_ERROR.to_response()
+        # Warn about headers that had no effect. `read_headers` adds `UNKNOWN` if it sees an unknown `Relay-` header.
         if UNKNOWN in headers or (self.ignores and not self.ignores.isdisjoint(headers)):
             names = [name for name, _ in scope["headers"]]
             response = warn_of_ignored(response, names, INGEST_HEADERS - self.ignores)
@@ -116,7 +117,10 @@ class IngestHandler(ABC):
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
-        """Validate and append the request's events. Raises `ProblemError` or `Disconnected`."""
+        """Validate and append the request's events. Raise `ProblemError` or `Disconnected`.
+
+        `arrived` is the request's arrival time, in monotonic seconds.
+        """
 
     def _count_problem(self, problem: Problem) -> None:
         counted_as = problem.kind.counted_as

@@ -60,7 +60,10 @@ class _Waiting:
 
 
 class _FullSource(NamedTuple):
-    """The stored rejections of a source that was full at its last write, and when to try another write."""
+    """A source that was full at its last write. `usage` sums up its stored rejections.
+
+    Another write may be tried at `recheck_at`, in monotonic seconds.
+    """
 
     usage: Usage
     recheck_at: float
@@ -86,7 +89,7 @@ class RejectionKeeper:
     async def keep(
         self, source: VendorSource, cause: Rejection, request: KeptRequest, at: datetime, limit: int
     ) -> None:
-        """Store the request, or count it as not kept. `limit` is the source's size limit."""
+        """Store the request, or count it as not kept. `limit` is the source's maximum payload size in bytes."""
         assert source.options is not None, "only a supported source verifies requests"
         cost = request.size + _OVERHEAD_BYTES
         digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
@@ -121,25 +124,28 @@ class RejectionKeeper:
 
     def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
         """Return whether the source may have space for the request, so that a write is worth trying."""
-        last_write = self._full_sources.get(source_id) or _FullSource(Usage(), recheck_at=0.0)
+        # A source that is not known to be full counts as empty.
+        last_known = self._full_sources.get(source_id) or _FullSource(Usage(), recheck_at=0.0)
         now = self._runtime.monotonic()
-        is_repeat = digest in last_write.usage.fingerprints
+        is_repeat = digest in last_known.usage.fingerprints
         size = request.size - len(request.body) if is_repeat else request.size  # Copies share one stored body.
-        if last_write.usage.admits(cause, size, is_repeat=is_repeat) or last_write.is_outdated(now):
+        if last_known.usage.admits(cause, size, is_repeat=is_repeat) or last_known.is_outdated(now):
             return True
         # The source is full. When a recheck is due, let one request through, unless another is already waiting.
         has_waiting_request = self._waiting_bytes[source_id] != 0
-        return now >= last_write.recheck_at and not has_waiting_request
+        return now >= last_known.recheck_at and not has_waiting_request
 
     async def _write_all(self) -> None:
         while self._queues:
             tenant, source_id = next(iter(self._queues))
             queue = self._queues.pop((tenant, source_id))
-            if queue[BATCH:]:
-                self._queues[tenant, source_id] = queue[BATCH:]  # The rest goes behind the other sources.
-            await self._write(tenant, source_id, queue[:BATCH])
+            batch, rest = queue[:BATCH], queue[BATCH:]
+            if rest:
+                self._queues[tenant, source_id] = rest  # It goes behind the other sources.
+            await self._write(tenant, source_id, batch)
 
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
+        """Store a batch, count the rejections that were not stored, and wake the requests that wait for it."""
         kept: set[UUID] = set()
         try:
             # A large body must first reserve its share of the process's memory for payloads.
