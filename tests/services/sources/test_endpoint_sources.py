@@ -126,6 +126,8 @@ async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(
             assert [each["reason"] for each in listed] == [reason] * count
     assert (await harness.get(f"/v1/receipts/{other}")).json()["diagnosis"]["code"] == "source_changed"
     assert [each["reason"] for each in await harness.pages("/v1/dead-letters/groups")] == ["source_changed"]
+    inflow = (await harness.get("/v1/signals")).json()["dead_letter_inflow"]["data"]
+    assert {row["consumer"]: row["reasons"] for row in inflow}[name] == {"source_changed": 1}
     assert await harness.count("deliveries where dead_reason = 'endpoint_removed'") == 1
     assert await replay(harness, endpoint, "failed") == 0
     await change(harness, endpoint, source=None)
