@@ -94,6 +94,20 @@ def test_diagnosis_comes_first_with_a_countdown() -> None:
     assert lines(diagnosed(WAITING, "retry", f"Due at {due}. Wait."))[0] == f"Due at {due}, in 4.0 s. Wait."
 
 
+def test_body_of_the_last_failed_attempt_is_shown():
+    first, last = attempt(1, 0.01, snippet="starting"), attempt(2, 2.1, snippet='{"error":\n  "no\x1b[2J card"}')
+    shown = unwrapped(WAITING, first, last, deferral(1.0, 4.0, "breaker"))
+    assert r'{"error": "no\x1b[2J card"}' in shown
+    assert "starting" not in shown
+    assert "starting" not in text(WAITING, first, attempt(2, 2.1))
+    assert "starting" not in text(DELIVERED, first, attempt(2, 2.1, "success"))
+
+
+def test_long_response_body_is_shortened():
+    shown = text(WAITING, attempt(1, 0.01, snippet="word " * 800))
+    assert 0 < shown.count("word") < 100
+
+
 def test_gap_between_attempts_shows_duration_and_cause() -> None:
     assert re.search(r" 2\.1 s .*backoff", text(WAITING, *ATTEMPTS))
 

@@ -46,6 +46,9 @@ latest steps.
 _MIN_DESCRIBED_WAIT_MS = 50.0
 """The shortest wait that gets its own line of text. Shorter waits are only drawn on the timeline."""
 
+_MAX_RESPONSE_CHARACTERS = 300
+"""How much of a response's body is shown. `relay deliveries show` has the rest."""
+
 _INDENT = 2
 _MIN_WIDTH = 20
 _STAGE_SYMBOLS = {
@@ -251,6 +254,21 @@ def _render_delivery(
     if delivery["last_error"] and delivery["status"] != "delivered":
         pieces = [Text("last error "), *escaped_text(delivery["last_error"]).split(" ")]
         yield from _wrap(pieces, width, gap=" ", indent=_INDENT)
+        yield from _render_last_response(view.attempts.get(delivery["id"], ()), width)
+
+
+def _render_last_response(attempts: Sequence[AttemptShown], width: int) -> Iterator[Text]:
+    """Render the start of the response's body if the latest attempt failed."""
+    requests = [attempt for attempt in attempts if attempt["outcome_class"] != "deferred"]
+    last = max(requests, key=lambda attempt: parse_timestamp(attempt["at"]), default=None)
+    if last is None or last["outcome_class"] == "success":
+        return
+    body = " ".join((last["snippet"] or "").split())
+    if not body:
+        return
+    if len(body) > _MAX_RESPONSE_CHARACTERS:
+        body = f"{body[:_MAX_RESPONSE_CHARACTERS]}..."
+    yield from _wrap([Text("last response "), *escaped_text(body).split(" ")], width, gap=" ", indent=_INDENT)
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, view: ReceiptView) -> list[_Cell]:
