@@ -13,6 +13,7 @@ There are two passes:
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Literal, NamedTuple
@@ -23,6 +24,12 @@ from relay.domain.search.words import INDEXED_BYTES, tokens, words
 
 CONTEXT_BYTES = 40
 """Length of an excerpt on each side of a match."""
+
+_ESCAPED_CONTEXT_BYTES = 8 * CONTEXT_BYTES
+"""Enough of a payload to fill an excerpt if every byte is a six-byte escape, and the outermost escape is cut."""
+
+_ESCAPE = re.compile(rb"\\\\|\\u[dD][89abAB][0-9a-fA-F]{2}\\u[0-9a-fA-F]{4}|\\u[0-9a-fA-F]{4}")
+"""Matches a character's JSON escape. It also matches an escaped backslash, which does not start one."""
 
 _MAX_OCCURRENCES = 100
 """How many occurrences to examine in search of one that is not part of a longer word."""
@@ -63,7 +70,12 @@ class SearchText:
         """Find the text in the `INDEXED_BYTES` from `start`. Prefer an occurrence that is a whole word."""
         part = data[start : start + INDEXED_BYTES + _OVERLAP_BYTES]
         if found := _best_occurrence(part.lower(), self._spellings[in_form]):
-            return _excerpt(field, part[: found.at], part[found.at : found.end], part[found.end :], whole=found.whole)
+            before = part[: found.at][-_ESCAPED_CONTEXT_BYTES:]
+            matched = part[found.at : found.end]
+            after = part[found.end :][:_ESCAPED_CONTEXT_BYTES]
+            if field == "payload":
+                before, matched, after = map(_with_characters, (before, matched, after))
+            return _excerpt(field, before, matched, after, whole=found.whole)
         for text in decodings(part, in_form=in_form):
             folded = fold(text)
             if found := _best_occurrence(folded, self.needles):
@@ -117,6 +129,16 @@ def _occurrences(data: bytes, wanted: Iterable[bytes]) -> Iterator[_Occurrence]:
             end = at + len(spelling)
             is_inside_word = data[max(at - 1, 0) : at].isalnum() or data[end : end + 1].isalnum()
             yield _Occurrence(at, end, not is_inside_word)
+
+
+def _with_characters(data: bytes) -> bytes:
+    """Replace the JSON escapes of visible characters with the characters. Keep all other escapes."""
+
+    def decode(escape: re.Match[bytes]) -> bytes:
+        character: str = json.loads(b'"' + escape[0] + b'"')
+        return character.encode() if character.isprintable() and character != "\\" else escape[0]
+
+    return _ESCAPE.sub(decode, data)
 
 
 def _excerpt(field: MatchField, before: bytes, text: bytes, after: bytes, *, whole: bool) -> Match:
