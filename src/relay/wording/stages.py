@@ -54,6 +54,11 @@ class Stage:
         return STAGE_NAMES[self.code]
 
 
+def stage_label(code: str) -> str:
+    """Return a stage's code with its name, such as "B3 Sent"."""
+    return f"{code} {STAGE_NAMES[code]}" if code in STAGE_NAMES else code
+
+
 def stages(receipt: ReceiptShown) -> tuple[Stage, ...]:
     times = first_times(receipt)
     dead_by_stage = Counter(delivery["boundary"] for delivery in receipt["deliveries"] if is_dead(delivery))

@@ -190,6 +190,15 @@ def test_delivery_says_that_its_history_is_incomplete(offline: Shell, is_omitted
     assert (HISTORY_OMITTED in " ".join(shown.split())) is is_omitted
 
 
+def test_delivery_names_its_endpoint_and_stage(offline):
+    delivery_id = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
+    one = {"id": delivery_id, "consumer": "ledger", "status": "dead", "boundary": "B3", "test": False, "attempts": []}
+    with scripted(lambda _: (200, one)) as api:
+        offline.environment["RELAY_URL"] = api.url
+        shown = " ".join(run_on_terminal(offline, "deliveries", delivery_id).split())
+    assert "endpoint ledger stage B3 Sent test false" in shown
+
+
 def test_terminal_shows_one_line_per_receipt(shell: Shell) -> None:
     receipt = send_event(shell, "seen.as-line")
     shown = run_on_terminal(shell, "receipt", "--type", "seen.as-line")

@@ -50,7 +50,7 @@ def test_dead_letter_reason_has_its_own_label(relay: Service, shell: Shell) -> N
     accepted = shell.run_json("send", "dying.now")
     shell.run("receipt", accepted["receipt_id"], "--watch")
     shown = run_on_terminal(shell, "receipt", accepted["receipt_id"], columns=60)
-    assert re.search(r"^ +\S.*  permanent_failure \D*B3\r?$", shown, re.MULTILINE)
+    assert re.search(r"^ +\S.*  permanent_failure \D*B3 Sent\r?$", shown, re.MULTILINE)
 
 
 @pytest.mark.parametrize("columns", WIDTHS)
@@ -66,6 +66,14 @@ def render_table(columns: int, **options: Any) -> str:
     with console.capture() as capture:
         console.print(table(("name", "said"), rows, **options), crop=False)
     return capture.get()
+
+
+@pytest.mark.parametrize("shown", [table(("a", "b"), [(True, False)]), key_values([("a", True), ("b", False)])])
+def test_booleans_are_spelled_as_in_options(shown):
+    console = Console(width=80, color_system=None)
+    with console.capture() as capture:
+        console.print(shown)
+    assert {"true", "false"} <= tokens(capture.get())
 
 
 def test_only_prose_is_wrapped_and_only_between_words() -> None:

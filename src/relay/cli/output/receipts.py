@@ -14,7 +14,7 @@ from rich.text import Text
 from relay.cli.output.tables import Columns, escaped_text
 from relay.domain.delivery.lifecycle import OPEN_STATES
 from relay.wording.limits import PAUSED, wait_label
-from relay.wording.stages import entry_labels, outcome_text, state_of, state_text
+from relay.wording.stages import entry_labels, outcome_text, stage_label, state_of, state_text
 
 if TYPE_CHECKING:
     from relay.api_responses import (
@@ -135,7 +135,7 @@ def timeline_lines(receipt: ReceiptShown) -> list[Text]:
 def _timeline_line(entry: Moment, label: str) -> Text:
     """Render a timeline entry: stage, description, milliseconds since the request arrived, and endpoint."""
     return Text.assemble(
-        escaped_text(f"  {entry['boundary']}", "bold cyan"),
+        escaped_text(f"  {stage_label(entry['boundary']):<12}", "bold cyan"),
         escaped_text(f"  {label:<18}"),
         escaped_text(f"{entry['at_ms']:>10.1f} ms", "dim"),
         escaped_text(f"  {entry['consumer']}" if entry.get("consumer") else ""),

@@ -268,7 +268,11 @@ def _row_cells(row: Sequence[object]) -> list[Text]:
 
 
 def _cell(value: object) -> Text:
-    return value if isinstance(value, Text) else escaped_text(EMPTY_CELL if value is None else value)
+    if isinstance(value, Text):
+        return value
+    if isinstance(value, bool):
+        return Text("true" if value else "false")
+    return escaped_text(EMPTY_CELL if value is None else value)
 
 
 def _shortened(cell: Text, width: int, ellipsis: str) -> Text:

@@ -30,7 +30,7 @@ from relay.wording import exclusions
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
 from relay.wording.limits import wait_label
-from relay.wording.stages import StageStatus, stages, state_of, timeline_deliveries
+from relay.wording.stages import StageStatus, stage_label, stages, state_of, timeline_deliveries
 from relay.wording.timeline import Interval, Milestone, Step, steps, waits
 
 if TYPE_CHECKING:
@@ -206,7 +206,7 @@ def _render_stages(receipt: ReceiptDetail, width: int) -> Iterator[Text]:
     texts = []
     for stage in stages(receipt):
         symbol, style = _STAGE_SYMBOLS[stage.status]
-        texts.append(_StageText(f"{stage.code} {stage.name}", f"{symbol} {stage.summary}", style))
+        texts.append(_StageText(stage_label(stage.code), f"{symbol} {stage.summary}", style))
     column_width = width // len(texts)
     longest = max(max(len(text.name), len(text.summary)) for text in texts)
     if longest + 2 > column_width:
@@ -249,7 +249,7 @@ def _render_delivery(
     if delivery.get("history_omitted"):
         yield from _wrap(Text(HISTORY_OMITTED, "yellow").split(" "), width, gap=" ", indent=_INDENT)
     if delivery["reason"]:
-        text = f"{delivery['reason']} at {delivery['boundary']}"
+        text = f"{delivery['reason']} at {stage_label(delivery['boundary'])}"
         yield from _wrap([Text("dead-letter reason"), escaped_text(text, "red")], width, gap="  ", indent=_INDENT)
     if delivery["last_error"] and delivery["status"] != "delivered":
         pieces = [Text("last error "), *escaped_text(delivery["last_error"]).split(" ")]

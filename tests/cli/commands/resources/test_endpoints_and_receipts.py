@@ -266,7 +266,7 @@ def test_terminal_shows_tables_and_receipt_timeline(relay: Service, shell: Shell
 
     shown = run_on_terminal(shell, "receipt", accepted["receipt_id"], "--watch")
     assert re.findall(r"^ +(B\d) ", shown, re.MULTILINE)[0] == "B1"
-    assert re.search(r"B4 +acked +[\d.]+ ms +person", shown)
+    assert re.search(r"B4 Confirmed +acked +[\d.]+ ms +person", shown)
     assert has_row(shown, (accepted["receipt_id"], "closed", "delivered"))
     assert has_row(shown, ("B1 Accepted", "B2 Stored", "B3 Sent", "B4 Confirmed"))
     assert has_row(shown, ("person", "delivered", " 1 "))

@@ -25,7 +25,7 @@ from relay.cli.output.tables import Columns, escaped_text, key_values, show, sho
 from relay.command_errors import CommandFailed
 from relay.wording.disk import HISTORY_OMITTED
 from relay.wording.limits import deferral_reason, wait_reason
-from relay.wording.stages import is_unsent
+from relay.wording.stages import is_unsent, stage_label
 from relay.wording.timeline import is_cancellation
 
 if TYPE_CHECKING:
@@ -65,6 +65,9 @@ _status_option = click.option(
     type=click.Choice(STATUSES),
     help="Filter by the queue's coarser status. 'failed' is the states 'retrying' and 'dead'.",
 )
+
+_LABELS = {"consumer": "endpoint", "boundary": "stage"}
+"""The labels of the fields whose names in the API are older terms."""
 
 # A withheld header is one that the vendor sent, but that Relay does not forward to the handler.
 _WITHHELD_ADVICE = (
@@ -177,12 +180,14 @@ def _show(delivery: DeliveryDetail, streams: Streams) -> None:
     fields: dict[str, object] = {**delivery, "state": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
         fields["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
+    if boundary := delivery.get("boundary"):
+        fields["boundary"] = stage_label(boundary)
     if is_unsent(delivery):  # It was canceled or replaced, so nothing acknowledged it.
         fields["ended_at"] = fields.pop("acked_at")
     fields["withheld_headers"] = ", ".join(delivery.get("withheld_headers", ())) or None
     for name in ("status", "canceled", "attempts", "incomplete", "history_omitted"):
         fields.pop(name, None)
-    show(streams, key_values((name, value) for name, value in fields.items() if value is not None))
+    show(streams, key_values((_LABELS.get(name, name), value) for name, value in fields.items() if value is not None))
     mention_json(streams)
     attempts = _attempts_table(delivery["attempts"], is_history_omitted=bool(delivery.get("history_omitted")))
     show(streams, escaped_text(""), *attempts)

@@ -127,8 +127,7 @@ def _print_redriven(response: ReceiptRedriven, streams: Streams, verb: str) -> N
         streams.line(f"Nothing was {verb}.")
     else:
         rows = [(delivery["id"], delivery["consumer"], delivery["generation"]) for delivery in redriven]
-        endpoint_heading = "endpoint" if verb == "resent" else "consumer"  # `relay redrive` keeps the older word.
-        show(streams, table((verb, endpoint_heading, "generation"), rows, shorten=(endpoint_heading,)))
+        show(streams, table((verb, "endpoint", "generation"), rows, shorten=("endpoint",)))
         streams.line(suggest("events", "show", response["receipt_id"], "--watch"))
 
 
