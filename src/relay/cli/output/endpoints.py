@@ -42,6 +42,8 @@ _NOT_SETTINGS = {
 }
 _LONG_FIELDS = {"tls", "transformation", "vendor_rules"}
 
+_INHERITED_OPTIONS = {option.name for option in OPTIONS if option.default_setting}
+
 _DEFAULTS = {
     "tenant": DEFAULT_TENANT,
     "transport": DEFAULT_TRANSPORT,
@@ -147,7 +149,7 @@ def show_changes(before: EndpointShown, after: EndpointShown, sent: Mapping[str,
 
 def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Iterator[str]:
     """Yield the lines that describe a field's change. `was_sent` means that the update's request had the field."""
-    old, new = (json.dumps(value, ensure_ascii=False, sort_keys=True) for value in (before, after))
+    old, new = _setting_text(name, before), _setting_text(name, after)
     if name in ("retry", "hmac") and isinstance(before, dict) and isinstance(after, dict):
         for key in before | after:
             yield from _changes(f"{name}.{key}", before.get(key), after.get(key), was_sent=was_sent)
@@ -155,6 +157,12 @@ def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Ite
         yield f"{name}: changed" if name in _LONG_FIELDS else f"{name}: {old} -> {new}"
     elif was_sent and MASK in new:
         yield f"{name}: saved (hidden values cannot be compared)"
+
+
+def _setting_text(name: str, value: object) -> str:
+    if value is not None:
+        return json.dumps(value, ensure_ascii=False, sort_keys=True)
+    return "(the installation's default)" if name in _INHERITED_OPTIONS else "(none)"
 
 
 def _show_fields(endpoint: EndpointShown, streams: Streams, backlog: Mapping[str, object]) -> None:

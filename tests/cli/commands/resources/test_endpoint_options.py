@@ -107,3 +107,11 @@ async def test_show_quotes_a_failing_queues_error(relay, shell):
         await eventually(is_failing, 120, "a failed attempt")
         assert "QueueDoesNotExist" in run_on_terminal(shell, "endpoints", "show", "missing")
         shell.run_json("endpoints", "remove", "missing", "--yes")
+
+
+def test_a_reset_option_is_described_in_words(relay, shell):
+    url = f"{relay.started['receiver']}/ok"
+    shell.run_json("endpoints", "create", url, "--name", "reset", "--type", "reset.shown", "--timeout", "3")
+    shown = run_on_terminal(shell, "endpoints", "update", "reset", "--reset", "timeout", "--max-age", "60")
+    assert "timeout_seconds: 3.0 -> (the installation's default)" in shown
+    assert "max_age_seconds: (none) -> 60" in shown
