@@ -21,6 +21,7 @@ from relay.wording import no_customer
 
 if TYPE_CHECKING:
     from relay.api_responses import (
+        AuditShown,
         DeadLetterShown,
         EndpointShown,
         ReceiptDetail,
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
     )
     from relay.cli.output.tables import Columns
 
-    Resource = EndpointShown | ReceiptShown | DeadLetterShown
+    Resource = EndpointShown | ReceiptShown | DeadLetterShown | AuditShown
     Row = TypeVar("Row", bound=Resource)
 
 MAX_NAMED = 200
@@ -46,7 +47,10 @@ SELECT_CUSTOMER = "To select one, use --customer."
 
 
 def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> Columns[Row]:
-    """Return the first columns of a table that spans tenants. `customer` is a uid, or a name if there is no uid."""
+    """Return the first columns of a table that spans tenants.
+
+    `customer` is a uid, or a name if there is no uid. A tenant that is not a customer is marked with its kind.
+    """
     if streams.json or not relay.spans_tenants:
         return {}
     tenants = list(dict.fromkeys(row["tenant"] for row in rows))
@@ -122,6 +126,8 @@ def _name(relay: ApiClient, tenant_id: str) -> str:
     tenant: TenantShown | None = relay.find(f"/v1/tenants/{tenant_id}")
     if tenant is None:
         return "(deleted)"
+    if tenant["kind"] != "customer":
+        return f"({tenant['kind']}) {tenant['name']}"
     return tenant["uid"] or tenant["name"]
 
 

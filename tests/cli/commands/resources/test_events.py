@@ -38,6 +38,17 @@ def send(relay, organization):
     return run
 
 
+def test_tables_tell_the_organization_from_its_customers(organization):
+    ada = organization.run_json("customers", "show", "ada")["id"]
+    organization.run_json("endpoints", "create", "--pull", "--name", "ours")
+    organization.run_json("endpoints", "create", "--pull", "--name", "theirs", "--customer", ada)
+    for command in ("endpoints list", "admin audit --action endpoint.create"):
+        rows = run_on_terminal(organization, *command.split(), "--tenant", "*", columns=300).splitlines()
+        for name, label in (("ours", "(organization) SaaS "), ("theirs", "ada ")):
+            (row,) = [row for row in rows if f" {name} " in row]
+            assert row.startswith(label)
+
+
 def test_show_names_the_endpoints_that_did_not_get_the_event(organization):
     customer = ("--customer", organization.run_json("customers", "show", "ada")["id"])
     pull = ("endpoints", "create", "--pull", *customer)

@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING
 import click
 
 from relay.api_client import connect
-from relay.cli.api.customers import note_omitted_customers
+from relay.cli.api.customers import note_omitted_customers, tenant_columns
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, show_list
 from relay.domain.auth.audit import AuditAction
+from relay.domain.auth.references import ALL_TENANTS
 
 if TYPE_CHECKING:
     from relay.api_responses import AuditShown
@@ -23,7 +24,6 @@ PATH = "/v1/audit"
 
 _COLUMNS: Columns[AuditShown] = {
     "at": lambda entry: entry["at"],
-    "tenant": lambda entry: entry["tenant"],
     "actor": lambda entry: entry["actor"],
     "action": lambda entry: entry["action"],
     "subject": lambda entry: entry["subject"],
@@ -53,20 +53,20 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     settings = read_settings()
     filters["tenant"] = settings.tenant
     with connect(settings, tenant_header=False) as relay:
+        relay.spans_tenants = settings.tenant == ALL_TENANTS
         entries: list[AuditShown] = fetch_list(relay, PATH, filters, limit, streams)
         note_omitted_customers(relay, streams)
-    columns = dict(_COLUMNS)
-    if not filters["tenant"]:
-        del columns["tenant"]
+        columns = {**tenant_columns(relay, streams, entries), **_COLUMNS, "details": _describe_changes}
     show_list(
         streams,
         entries,
         "No matching entries." if any(filters.values()) else "The audit log is empty.",
-        {**columns, "details": _describe_changes},
+        columns,
         wrappable=("details",),
         optional=("subject", "name", "details"),
-        shorten=("actor", "name", "details"),
+        shorten=("customer", "actor", "name", "details"),
         omit=("subject", "details", "name"),
+        ids=("tenant",),
     )
 
 
