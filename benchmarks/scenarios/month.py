@@ -5,7 +5,6 @@ The events belong to 1,000 uneven customers, and include dead letters and waitin
 
 import asyncio
 import json
-import re
 import time
 from collections.abc import Awaitable, Callable, Mapping
 from datetime import date
@@ -22,9 +21,11 @@ from benchmarks.search_index import wait_for_index
 from benchmarks.seed import activity, history, month, orders
 from benchmarks.seed.customers import ORGANIZATION, add_customers, as_customer, move_endpoints
 from benchmarks.traffic import Traffic, arrival_times
+from relay.admin.doctor.findings import NO_RESPONSE, NOT_CHECKED
 from relay.app.wiring.notices import notice_stores
 from relay.app.wiring.runtime import system_runtime
 from relay.extras.notices.notifier import Notifier
+from relay.store.db.errors import TIMED_OUT, UNAVAILABLE
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 
@@ -35,7 +36,8 @@ CACHE_SECONDS = 6
 PROBE_SECONDS = 2
 PRUNING_DEADLINE_SECONDS = 3_600
 
-_UNFINISHED_CHECK = re.compile(r"No response|Cannot connect|Not checked|Not every|timed out|statement timeout")
+_UNFINISHED_PHRASES = (NO_RESPONSE, NOT_CHECKED, TIMED_OUT, UNAVAILABLE)
+"""The doctor's words for a check that did not finish. A statement timeout counts as an unavailable database."""
 
 # A day that keeps no event loses its partition, and its row in `old_days`.
 _HAS_REACHED = """
@@ -130,7 +132,7 @@ async def _run_doctor(relay: Deployment) -> None:
     """Require every check to finish in time. Some fail all the same, because the dispatcher is stopped."""
     run = await run_command(relay, "doctor", "--json", statuses=(0, 1), RELAY_URL=relay.url, RELAY_API_KEY=relay.key)
     for finding in json.loads(run.output)["checks"]:
-        if _UNFINISHED_CHECK.search(finding["text"]):
+        if any(phrase in finding["text"] for phrase in _UNFINISHED_PHRASES):
             raise RuntimeError(f"the doctor did not finish {finding['check']}: {finding['text']}")
 
 

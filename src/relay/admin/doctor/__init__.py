@@ -25,6 +25,8 @@ from relay.admin.doctor.emails import diagnose_emails
 from relay.admin.doctor.entries import without_notes
 from relay.admin.doctor.findings import (
     CHECK_TIMEOUT_SECONDS,
+    NO_RESPONSE,
+    NOT_CHECKED,
     Finding,
     Findings,
     Level,
@@ -158,7 +160,7 @@ async def _check_without_database(
     checks_with_problems = {finding.check for finding in problems}
     passed = [finding.check for finding in local_findings if finding.check not in checks_with_problems]
     skipped_names = dict.fromkeys((*not_run, *passed))
-    reason = f"Not checked, because this shell lacks the service's settings. {SERVICE_SETTINGS_ADVICE}"
+    reason = f"{NOT_CHECKED}, because this shell lacks the service's settings. {SERVICE_SETTINGS_ADVICE}"
     return (*gateway.findings, *api_findings, *problems, *(skipped(name, reason) for name in skipped_names))
 
 
@@ -166,7 +168,7 @@ async def _api_checks(
     gateway: GatewayDiagnosis, api: AbstractAsyncContextManager[ApiReader], endpoint: str | None
 ) -> Findings:
     if gateway.readiness.get("database") != "ok":
-        reason = "Not checked, because the gateway or its database is unavailable."
+        reason = f"{NOT_CHECKED}, because the gateway or its database is unavailable."
         return tuple(skipped(name, reason) for name in ("dispatcher", *remote.CHECKS))
     findings = await remote.diagnose_through_api(api, endpoint)
     if gateway.readiness.get("dispatcher") == "ok":
@@ -296,7 +298,7 @@ async def _diagnose_gateway(settings: Settings, *, trust_env: bool, verify: ssl.
             return await diagnose_gateway(settings.url, trust_env=trust_env, verify=verify)
     except TimeoutError:
         timed_out = failure(
-            "gateway", f"No response from {settings.url} within {CHECK_TIMEOUT_SECONDS:g} s. Check the gateway's log."
+            "gateway", f"{NO_RESPONSE} from {settings.url} within {CHECK_TIMEOUT_SECONDS:g} s. Check the gateway's log."
         )
         return GatewayDiagnosis((timed_out,), is_relay=False)
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 
 import httpx
 
+from relay.admin.doctor.findings import NO_RESPONSE
 from relay.app.installation import one_line
 from relay.domain import ids
 from relay.domain.auth.references import ALL_TENANTS
@@ -168,10 +169,10 @@ class ApiReader:
             async with asyncio.timeout(self._within):
                 response = await self._http.get(path, params=query, headers=headers)
         except TimeoutError:
-            raise ApiFailed(f"No response to {path} within {self._within:g} s. Check the gateway's log.") from None
+            raise ApiFailed(f"{NO_RESPONSE} to {path} within {self._within:g} s. Check the gateway's log.") from None
         except httpx.HTTPError as error:
             reason = one_line(error) or type(error).__name__
-            raise ApiFailed(f"No response to {path} ({reason}). Check the gateway's log.") from error
+            raise ApiFailed(f"{NO_RESPONSE} to {path} ({reason}). Check the gateway's log.") from error
         try:
             document = response.json()
         except ValueError:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from relay.admin.backup.directory import is_on_database_disk
-from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Findings, ok, warning
+from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, NOT_CHECKED, Findings, ok, warning
 from relay.app.installation import one_line
 from relay.domain.backups import BackupState
 from relay.settings import Settings
@@ -21,7 +21,7 @@ async def diagnose_backups(database: Database, settings: Settings) -> Findings:
     try:
         status = await BackupStore(database).status()
     except StoreUnavailable as error:
-        return (warning("backups", f"Not checked. {one_line(error)}"),)
+        return (warning("backups", f"{NOT_CHECKED}. {one_line(error)}"),)
     if settings.database_url is None:  # The stored status lacks this until `relay up` has started.
         status = replace(status, is_embedded=True)
     text = describe_backups(status)
@@ -36,7 +36,7 @@ async def _diagnose_location(directory: Path, settings: Settings) -> Findings:
         async with asyncio.timeout(CHECK_TIMEOUT_SECONDS):
             shares_disk = await asyncio.to_thread(is_on_database_disk, directory, settings)
     except OSError as error:
-        return (warning("backup disk", f"Not checked. {directory}: {error.strerror or 'No response'}."),)
+        return (warning("backup disk", f"{NOT_CHECKED}. {directory}: {error.strerror or 'No response'}."),)
     text = (
         f"The backups in {directory} are on the same disk as the database, so one failure would lose both. "
         "Set RELAY_BACKUP_DIR to another disk, or copy them to another machine."

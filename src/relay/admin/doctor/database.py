@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from datetime import UTC, datetime
 
 from relay.admin.doctor.clocks import compare_clocks
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning, with_timeout
+from relay.admin.doctor.findings import NO_RESPONSE, Finding, Findings, failure, ok, warning, with_timeout
 from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
 from relay.app.installation import Installation, check_pooler, find_installation, one_line
 from relay.app.wiring.key_warnings import key_warnings
@@ -56,7 +56,7 @@ async def diagnose_database(
         async with asyncio.timeout(CONNECT_SECONDS):
             database = await installation.open("relay doctor", CONNECTIONS, timeout=STATEMENT_SECONDS)
     except TimeoutError:
-        return (failure("database", f"Cannot connect within {CONNECT_SECONDS:g} s. {_TIMEOUT_ADVICE}"),)
+        return (failure("database", f"{NO_RESPONSE} within {CONNECT_SECONDS:g} s. {_TIMEOUT_ADVICE}"),)
     except CannotRun as error:
         return (failure("database", str(error)),)
     try:

@@ -12,6 +12,10 @@ from relay.process.errors import import_error_message
 
 CHECK_TIMEOUT_SECONDS = 5.0
 
+# The text of a check that did not finish starts with one of these, or is the database's error.
+NO_RESPONSE = "No response"
+NOT_CHECKED = "Not checked"
+
 
 class Level(StrEnum):
     """The severity of a finding: healthy, needs attention, broken, or not checked."""
@@ -74,4 +78,4 @@ async def with_timeout(
     except ImportError as error:
         return (failure(check, import_error_message(error)),)
     except TimeoutError:
-        return (failure(check, f"No response within {within:g} s. {timeout_advice}"),)
+        return (failure(check, f"{NO_RESPONSE} within {within:g} s. {timeout_advice}"),)

@@ -11,7 +11,7 @@ from email.utils import parsedate_to_datetime
 import httpx
 
 from relay.admin.doctor.clocks import compare_clocks
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.admin.doctor.findings import NO_RESPONSE, Finding, Findings, failure, ok, warning
 from relay.app.installation import one_line
 from relay.domain.causes import causes
 
@@ -43,7 +43,7 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
         ) as http:
             response = await http.get(f"{url.rstrip('/')}/readyz")
     except httpx.TimeoutException:
-        return _failed(f"No response from {url} within {RESPONSE_TIMEOUT_SECONDS:g} s. Check the gateway's log.")
+        return _failed(f"{NO_RESPONSE} from {url} within {RESPONSE_TIMEOUT_SECONDS:g} s. Check the gateway's log.")
     except httpx.HTTPError as error:
         if (tls_error := _certificate_error(error)) is not None:
             return _failed(

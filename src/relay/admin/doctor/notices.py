@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 
 from relay.admin.doctor.api import ApiFailed, ApiReader, CheckedTenant
-from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Findings, warning
+from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, NOT_CHECKED, Findings, warning
 from relay.app.installation import one_line
 from relay.domain.auth.tenants import TenantKind
 from relay.store.db.database import Database
@@ -25,7 +25,7 @@ async def diagnose_notices(database: Database) -> Findings:
         # One extra tenant shows whether there are more than the warning can name.
         return _findings(await setup.unnotified_tenants(_MAX_NAMED + 1, sends_email=settings.may_send_email))
     except StoreUnavailable as error:
-        return (warning(CHECK, f"Not checked. {one_line(error)}"),)
+        return (warning(CHECK, f"{NOT_CHECKED}. {one_line(error)}"),)
 
 
 async def diagnose_notices_through_api(api: ApiReader, tenants: Sequence[CheckedTenant]) -> Findings:
@@ -33,7 +33,7 @@ async def diagnose_notices_through_api(api: ApiReader, tenants: Sequence[Checked
         async with asyncio.timeout(CHECK_TIMEOUT_SECONDS):
             return _findings([tenant.id for tenant in tenants if await _is_unnotified(api, tenant)])
     except (ApiFailed, TimeoutError) as error:
-        return (warning(CHECK, f"Not checked. {one_line(error) or 'The API is slow.'}"),)
+        return (warning(CHECK, f"{NOT_CHECKED}. {one_line(error) or 'The API is slow.'}"),)
 
 
 async def _is_unnotified(api: ApiReader, tenant: CheckedTenant) -> bool:

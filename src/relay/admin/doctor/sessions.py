@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.admin.doctor.findings import NOT_CHECKED, Finding, Findings, failure, ok, warning
 from relay.app.connections import check_connections, dispatcher_connections, gateway_connections, total_connections
 from relay.app.installation import one_line
 from relay.process.errors import CannotRun
@@ -63,7 +63,7 @@ async def diagnose_snapshots(database: Database) -> Findings:
     try:
         snapshot = await SnapshotStore(database).slowing()
     except StoreUnavailable as error:
-        return (warning("snapshots", f"Not checked. {one_line(error)}"),)
+        return (warning("snapshots", f"{NOT_CHECKED}. {one_line(error)}"),)
     return () if snapshot is None else (warning("snapshots", describe_snapshot(snapshot)),)
 
 

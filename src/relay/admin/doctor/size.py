@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from relay.admin.backup.programs import format_size
-from relay.admin.doctor.findings import Findings, ok, warning
+from relay.admin.doctor.findings import NOT_CHECKED, Findings, ok, warning
 from relay.app.installation import one_line
 from relay.app.wiring.runtime import system_runtime
 from relay.domain.disk import LOW_DAYS
@@ -20,7 +20,7 @@ async def diagnose_size(database: Database, periods: RetentionPeriods) -> Findin
         growth = await measure_growth(database, periods)
         disk = await DiskForecast(database, periods, system_runtime()).status()
     except StoreUnavailable as error:
-        return (warning("size", f"Not measured. {one_line(error)}"),)
+        return (warning("size", f"{NOT_CHECKED}. {one_line(error)}"),)
     size = f"The database uses {format_size(growth.database_bytes)}"
     if not growth.events:
         return (ok("size", f"{size}, with no recent events to project its size from"),)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from relay.admin.doctor.api import ApiReader, CheckedTenant
 from relay.admin.doctor.backlog import MAX_LISTED
-from relay.admin.doctor.findings import Finding, Findings, Subject, failure, skipped, warning
+from relay.admin.doctor.findings import NOT_CHECKED, Finding, Findings, Subject, failure, skipped, warning
 from relay.app.installation import one_line
 from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
 from relay.domain.endpoints.routing_warnings import EndpointRouting, TenantRouting, link_warnings
@@ -63,7 +63,8 @@ async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Fin
                     _finding(tenant, f"{text} If it is their handler, set its source. Otherwise, rotate its secret.")
                 )
     except TimeoutError:
-        return (*_shortened(findings), skipped(_CHECK, "Not every endpoint's secret was compared with the sources'."))
+        unfinished = skipped(_CHECK, f"{NOT_CHECKED} in time: whether the other endpoints sign with a source's secret.")
+        return (*_shortened(findings), unfinished)
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     return _shortened(findings)

@@ -11,7 +11,7 @@ from relay.admin.doctor import problems
 from relay.admin.doctor.backlog import diagnose_standing
 from relay.admin.doctor.customers import diagnose_customers, is_widespread
 from relay.admin.doctor.failing import CHECK, failing_findings
-from relay.admin.doctor.findings import Findings, failure, warning
+from relay.admin.doctor.findings import NOT_CHECKED, Findings, failure, warning
 from relay.admin.doctor.limits import diagnose_limits
 from relay.app.installation import one_line
 from relay.domain.notices.summary import OpenProblem, ProblemSummary
@@ -44,7 +44,7 @@ async def diagnose_traffic(database: Database) -> Findings:
         summary = await ProblemReader(database).read(None)
     except StoreUnavailable as error:
         summary = ProblemSummary((), is_complete=False)
-        read_errors = (warning(problems.CHECK, f"Not checked: {one_line(error)}"),)
+        read_errors = (warning(problems.CHECK, f"{NOT_CHECKED}: {one_line(error)}"),)
     documents = [_as_json(problem) for problem in summary.problems]
     listed = problems.ProblemList(documents, summary.is_complete, now, is_widespread(customers))
 

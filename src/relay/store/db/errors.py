@@ -143,6 +143,9 @@ class EndpointUidTaken(Exception):
     """Another endpoint of the tenant has the uid or the imported ID."""
 
 
+UNAVAILABLE = "the database is unavailable"
+TIMED_OUT = "the database did not respond in time"
+
 _Classes = tuple[type[Exception], ...]
 
 _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
@@ -189,7 +192,7 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
             OSError,
         ),
         StoreUnavailable,
-        "the database is unavailable",
+        UNAVAILABLE,
     ),
 )
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
@@ -212,7 +215,7 @@ def translate_errors() -> Iterator[None]:
     try:
         yield
     except TimeoutError as error:
-        raise StoreUnavailable("the database did not respond in time") from error
+        raise StoreUnavailable(TIMED_OUT) from error
     except Exception as error:
         translation = _translate(error)
         if translation is None:
@@ -263,7 +266,7 @@ def _translate(error: Exception) -> Exception | None:
             return error_class(f"{prefix}: {_summary(error)}")
     if isinstance(error, asyncpg.InterfaceError) and _CLOSED_MESSAGE.search(str(error)):
         # asyncpg uses the same class for a closed connection or pool and for API misuse.
-        return StoreUnavailable(f"the database is unavailable: {_summary(error)}")
+        return StoreUnavailable(f"{UNAVAILABLE}: {_summary(error)}")
     return None
 
 
