@@ -66,6 +66,8 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _notices,
         _previews,
         _bulk_update,
+        _unreached_types,
+        _skipped_events,
         _catch_up,
         _backups,
     ):
@@ -364,6 +366,20 @@ def _begin_to_pin(relay: Relay, event_type: str) -> None:
 def _bulk_update(cli: _Recorder) -> None:
     for option in ("--dry-run", "--yes"):
         cli.run(f"endpoints update --all --where channels= --channel v1 {option} --tenant acct_saas")
+
+
+def _unreached_types(cli: _Recorder) -> None:
+    """No event of the type has the channel `v2`."""
+    cli.run("endpoints update previewed --channel v2 --dry-run")
+
+
+def _skipped_events(cli: _Recorder) -> None:
+    relay = cli.relay
+    endpoint = relay.add_endpoint("skipped", "/skipped", when_disabled="skip")
+    relay.call("POST", f"/v1/endpoints/{endpoint['id']}/disable")
+    accepted = relay.call("POST", "/v1/events", json={"type": "skipped"})
+    cli.run("events show {skipped_receipt}", skipped_receipt=accepted["receipt_id"])
+    cli.run("events list --status not_sent --type skipped")
 
 
 def _catch_up(cli: _Recorder) -> None:

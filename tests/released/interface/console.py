@@ -45,8 +45,11 @@ _BOOKMARKS = [
     f"/events?state=open&type=order.*&event_id=1&consumer=demo&{_PERIOD}",
     "/events?q=demo.hello",
     "/events?delivery_state=retrying",
+    "/events?source=demo&state=not_sent",
     f"/dead-letters?consumer=demo&reason=exhausted&type=order.*&{_PERIOD}",
     "/endpoints?state=paused",
+    "/endpoints/{id}/edit?limits=suggested",
+    "/endpoints/{id}/replays?mode=missing&since=2026-01-01T00:00:00Z",
     "/search?q=demo",
     "/events?tenant=acct_default",
     "/tail?type=order.*",
@@ -62,5 +65,7 @@ def collect(relay: Relay) -> Iterator[Fact]:
             allowed = relay.http.put(path.replace("{", "").replace("}", "")).headers.get("allow", "")
             for method in allowed.replace(",", " ").split():
                 yield f"{path} {method}", True
+    endpoint_id = relay.add_endpoint("bookmarked", "/bookmarked")["id"]
     for bookmark in _BOOKMARKS:
-        yield f"/console{bookmark} status", relay.http.get(f"/console{bookmark}").status_code
+        yield f"/console{bookmark} status", relay.http.get(f"/console{bookmark.format(id=endpoint_id)}").status_code
+    relay.call("DELETE", f"/v1/endpoints/{endpoint_id}")

@@ -57,6 +57,7 @@ def _ingest(relay: Relay) -> Iterator[tuple[str, httpx.Response]]:
     yield "event", accepted
     yield "repeated event", post("/v1/events", json=event, headers=key)
     yield "reused idempotency key", post("/v1/events", json=event | {"other": 1}, headers=key)
+    yield "event with an unknown header", post("/v1/events", json=event, headers={"relay-chanels": "v1"})
     yield "batch", post("/v1/events/batch", json=[event | {"payload": {}}, {"payload": {}}])
     yield "payload", relay.http.get(f"/v1/receipts/{accepted.json()['receipt_id']}/payload")
     path = f"/v1/endpoints/{endpoint['id']}"
@@ -70,6 +71,7 @@ def _ingest_problems(relay: Relay) -> Iterator[tuple[str, httpx.Response]]:
     event = {"type": "checked"}
     relay.call("PUT", "/v1/schemas/checked/v1", json={"properties": {"amount": {"type": "integer"}}})
     yield "event that violates its schema", post("/v1/events", json=event | {"amount": "1"})
+    yield "event with a short schema name", post("/v1/events", json=event, headers={"relay-schema": "v1"})
     yield "event without a type", post("/v1/events", json={})
     yield "malformed event", post("/v1/events", content="{", headers={"content-type": "application/json"})
     yield "event as plain text", post("/v1/events", content="text", headers={"content-type": "text/plain"})
