@@ -183,6 +183,7 @@ def delivered(failed_actions, relay, client, recording, receiver):
     """The requests that a dispatcher sent for the recorded backlog."""
     # The first delivery of each ordering key fails once, so that the others would overtake it if they could.
     receiver.fail_once.update(sequence[0] for sequence in recording.checks.get("sequences", []))
+    receiver.throttle_once.update(recording.checks.get("throttled", []))
     assert relay.dispatcher().started
     for call in recording.checks["closing"]:
         assert_no_differences(repeat(client, [call]))

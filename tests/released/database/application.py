@@ -27,8 +27,10 @@ def write(scenario, dsn):
     events = [
         {"type": "cart.opened", "payload": '{"total": 1.0,  "name": "Zoë"}'},
         {"type": "cart.changed", "payload": "[2]", "channels": ["v1", "v2"]},
-        {"type": "cart.closed", "payload": "{}"},
+        {"type": "cart.closed", "payload": "{}", "schema": "cart.closed/v1"},
     ]
+    for version in ("v1", "v2"):
+        scenario.call("PUT", f"/v1/schemas/cart.closed/{version}", {"title": version}, {"Relay-Tenant": TENANT})
     with psycopg.connect(dsn, autocommit=True) as db, Relay(str(scenario.client.base_url), key) as relay:
         outbox.create_table(db)
         inbox.create_table(db)
@@ -37,9 +39,8 @@ def write(scenario, dsn):
 
         def enqueue(event, ordering_key="cart-1"):
             options = {"tenant": TENANT, "idempotency_key": event.get("event_id"), "ordering_key": ordering_key}
-            return outbox.enqueue(
-                db, event["type"], event["payload"].encode(), subject="ada", channels=event.get("channels"), **options
-            )
+            options |= {"channels": event.get("channels"), "schema": event.get("schema")}
+            return outbox.enqueue(db, event["type"], event["payload"].encode(), subject="ada", **options)
 
         # Relay rejects the first row, which blocks the second.
         held = [enqueue({"type": kind, "payload": "{}"}, "cart-2") for kind in ("cart.bad", "cart.held")]

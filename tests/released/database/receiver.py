@@ -41,7 +41,8 @@ class Request:
 class Receiver(ThreadingHTTPServer):
     """Returns 200 unless `statuses` has another status, or `NO_RESPONSE`, for the path.
 
-    The first request with a delivery ID in `fail_once` gets 503. With a `tls` context, the same port also serves HTTPS.
+    The first request with a delivery ID in `fail_once` gets 503, and with one in `throttle_once` 429. With a `tls`
+    context, the same port also serves HTTPS.
     """
 
     request_queue_size = 64
@@ -52,6 +53,7 @@ class Receiver(ThreadingHTTPServer):
         self.tls = tls
         self.statuses = {}
         self.fail_once = set()
+        self.throttle_once = set()
         self.requests = []
         self.queued = []
         self.published = []
@@ -82,9 +84,10 @@ class _Handler(BaseHTTPRequestHandler):
             return
         self.server.requests.append(request)
         status = self.server.statuses.get(path, 200)
-        if self.headers["Relay-Delivery-Id"] in self.server.fail_once:
-            self.server.fail_once.remove(self.headers["Relay-Delivery-Id"])
-            status = 503
+        for delivery_ids, failure in ((self.server.fail_once, 503), (self.server.throttle_once, 429)):
+            if self.headers["Relay-Delivery-Id"] in delivery_ids:
+                delivery_ids.remove(self.headers["Relay-Delivery-Id"])
+                status = failure
         if status is NO_RESPONSE:
             self.server.closing.wait()
         else:

@@ -30,17 +30,20 @@ from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
 from tests.released.database.scenario import Scenario
 from tests.released.database.scheduling import Scheduling
+from tests.released.database.schema_pins import SchemaPins
 from tests.released.database.scripts import Scripts
 from tests.released.database.search import Search
 from tests.released.database.series import Series
 from tests.released.database.source_options import SourceOptions
+from tests.released.database.source_outcomes import SourceOutcomes
+from tests.released.database.throttling import Throttling
 from tests.released.database.vendors import Vendors
 from tests.support.installation import Installation
 from tests.support.servers.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
 from tests.support.servers.mail import SENDER, Inbox
 from tests.support.servers.oidc_provider import oidc_provider
 
-# These two lists describe the version that is being recorded. Each recording keeps its own copy.
+# These three lists describe the version that is being recorded. Each recording keeps its own copy.
 DEADLINE_COLUMNS = [
     ("deliveries", "scheduled_for"),  # This comes first, because a trigger keeps `due_at` from being earlier.
     ("deliveries", "due_at"),
@@ -69,7 +72,13 @@ DEADLINE_COLUMNS = [
     ("order_changes", "next_step_at"),
     ("producer_errors", "first_at"),
     ("producer_errors", "last_at"),
+    ("endpoint_state", "last_success_at"),
     *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
+]
+DEADLINE_JSON_KEYS = [
+    ("sources", "seen_types", "at"),
+    ("sources", "seen_types", "missed_since"),
+    ("email_recipients", "memory", "expires_at"),
 ]
 DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at", "scheduled_for", "deliver_at", "deliverAt"]
 
@@ -134,8 +143,11 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Scheduling(scenario),
             Series(scenario),
             PayloadVersions(scenario),
+            SchemaPins(scenario),
+            Throttling(scenario),
             Search(scenario, relay),
             Notices(scenario),
+            SourceOutcomes(scenario),
             Emails(scenario, inbox),
             scenario,
         ]
@@ -157,6 +169,7 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
         "secret_keys": relay.environment["RELAY_SECRET_KEYS"],
         "settings": kept_settings,
         "deadline_columns": DEADLINE_COLUMNS,
+        "deadline_json_keys": DEADLINE_JSON_KEYS,
         "deadline_fields": DEADLINE_FIELDS,
         "verify_output": json.loads(_run(relay, "verify")),
     }

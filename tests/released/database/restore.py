@@ -28,6 +28,8 @@ _NOTICE_TIME = re.compile(r'(?<=sent_at": ")[^"]+')
 
 # A time that is years from the recording is no deadline but a marker, such as that of a parked delivery.
 _SHIFT = "update {0} set {1} = {1} + $1 where {1} < $2::timestamptz + interval '1 year'"
+_SELECT_JSON = "select distinct {1}::text from {0} where {1} is not null"
+_REPLACE_JSON = "update {0} set {1} = $2 where {1} = $1"
 
 
 class Recording:
@@ -56,8 +58,17 @@ class Recording:
             await connection.execute("reset all")  # The dump clears search_path, which triggers need.
             for table, column in self._manifest["deadline_columns"]:
                 await connection.execute(_SHIFT.format(table, column), self._shift, self._recorded_at)
+            for table, column, key in self._manifest.get("deadline_json_keys", []):
+                await self._shift_in_json(connection, table, column, key)
         finally:
             await connection.close()
+
+    async def _shift_in_json(self, connection, table, column, key):
+        """Move the times that a JSON column has under `key`, at any depth."""
+        times = re.compile(rf'(?<="{key}": ")[^"]+')
+        for (recorded,) in await connection.fetch(_SELECT_JSON.format(table, column)):
+            shifted = times.sub(lambda match: (datetime.fromisoformat(match[0]) + self._shift).isoformat(), recorded)
+            await connection.execute(_REPLACE_JSON.format(table, column), recorded, shifted)
 
     def read(self, name):
         return self._redirect((self._directory / name).read_text(encoding="utf-8"))
