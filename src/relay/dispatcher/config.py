@@ -48,7 +48,7 @@ class DispatcherConfig:
     broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
     """Minimum time before the broker is used again after a failure."""
     expiry_wait_seconds: float = 3.0
-    """How long the first claim waits for deliveries that expired while no dispatcher ran to be dead-lettered."""
+    """How long the first claim waits while Relay dead-letters the deliveries that expired when no dispatcher ran."""
     payload_budget_bytes: int = MIN_BUDGET_BYTES
     """Memory for large payloads, unless `max_payload_bytes` requires more."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)

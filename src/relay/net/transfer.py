@@ -44,9 +44,10 @@ class TransferContext:
 
 
 class Transfer(Generic[Token]):
-    """A libcurl handle that is reused in the cycle `begin`, `prepare`, run, `result`, `clear`.
+    """A reusable libcurl handle. For each request, the sender calls `begin`, `prepare`, `result` and `clear`.
 
-    `generation` increases with each `clear`, so a delayed callback can detect that its request has finished.
+    libcurl runs the request between `prepare` and `result`. `generation` increases with each `clear`, so a delayed
+    callback can detect that its request has finished.
     """
 
     __slots__ = (
@@ -91,8 +92,8 @@ class Transfer(Generic[Token]):
         self._snippet_bytes = 0  # The most that `_snippet` may hold.
         self._preamble = b""  # Any bytes that arrived before a status line.
         self._body_seen = 0  # The length of the response body so far.
-        self._connect_ms = self._total_ms = -1  # The timeouts that libcurl has, or -1 before the first request.
-        self._is_retry = False
+        self._connect_ms = self._total_ms = -1  # The timeouts last set in libcurl, or -1 before the first request.
+        self._is_retry = False  # Whether the request is being repeated because its reused connection was dead.
         self.received_before = -1  # The connection's byte count before this response, or -1 until it is measured.
         self.submitted_at = 0.0  # The start of the total timeout.
         # The sender updates the following as the request proceeds.
@@ -119,7 +120,7 @@ class Transfer(Generic[Token]):
         return self.submitted_at + self.request.timeout_seconds
 
     def prepare(self, now: float) -> None:
-        """Set the request's libcurl options, or raise `UnsendableRequest`. The route must be resolved and unexpired."""
+        """Set the request's libcurl options, or raise `UnsendableRequest`. The route needs unexpired addresses."""
         curl, request = self.curl, self.request
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
         if request.options is not None:
@@ -128,12 +129,12 @@ class Transfer(Generic[Token]):
         curl.setopt(pycurl.POSTFIELDS, request.body)
         is_large = len(request.body) > MIN_UPLOAD_BUFFER
         curl.setopt(pycurl.UPLOAD_BUFFERSIZE, MAX_UPLOAD_BUFFER if is_large else MIN_UPLOAD_BUFFER)
-        self._set_times(now - self.submitted_at, now - self.connecting_since)
+        self._set_timeouts(now - self.submitted_at, now - self.connecting_since)
 
     def failed_on_stale_connection(self, code: int) -> bool:
         """Return whether the request failed on a dead keep-alive connection and should be retried on a new one."""
         # libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
-        # does open a new connection, the addresses that Relay gave it may have expired by then.
+        # does open a new connection, the "pinned" IP addresses that Relay resolved for it may have expired by then.
         if self.setup.opened_connection or self._header_lines or self._is_retry:
             return False
         if self.setup.lost_pinned_addresses:
@@ -147,7 +148,7 @@ class Transfer(Generic[Token]):
         self.curl.setopt(pycurl.FRESH_CONNECT, 1)
         self.setup.set_addresses()
         self._reset()
-        self._set_times(now - self.submitted_at, 0.0)
+        self._set_timeouts(now - self.submitted_at, 0.0)
 
     @property
     def is_connected(self) -> bool:
@@ -162,7 +163,8 @@ class Transfer(Generic[Token]):
     def result(self, code: int, text: str, now: float) -> SendResult:
         """Build the result from libcurl's error code (0 for none) and message."""
         if self._preamble:
-            status, detail = response.late_status(self._preamble), "the response does not start with a status line"
+            status = response.late_status(self._preamble)  # Only empty lines may precede a usable status line.
+            detail = "the response does not start with a status line"
             return SendResult(status, ErrorClass.PROTOCOL, detail=detail, phases=self._phases(now))
         if not code:
             if response.has_conflicting_framing(self._header_lines):
@@ -171,7 +173,7 @@ class Transfer(Generic[Token]):
         if code == pycurl.E_WRITE_ERROR and self._body_seen > self._context.limits.response_cap_bytes:
             return self._build_result(None, "the response body exceeded the size limit and was truncated", now)
         if code == pycurl.E_FTP_WEIRD_SERVER_REPLY and "without colon" in text:  # libcurl uses this code for HTTP too.
-            self._header_lines.append(b"\r\n")  # End the headers at the malformed line, so that the status counts.
+            self._header_lines.append(b"\r\n")  # End the headers at the malformed line, so that the status is kept.
         error, detail = self._classify_error(code, text, now)
         return self._build_result(error, detail, now)
 
@@ -230,7 +232,7 @@ class Transfer(Generic[Token]):
         curl.setopt(pycurl.WRITEFUNCTION, self._on_body)
         curl.setopt(pycurl.SOCKOPTFUNCTION, self._context.on_new_socket)
 
-    def _set_times(self, spent: float, spent_connecting: float) -> None:
+    def _set_timeouts(self, spent: float, spent_connecting: float) -> None:
         """Set libcurl's total and connect timeouts to the time that remains."""
         total = max(1, int((self.request.timeout_seconds - spent) * 1000))
         connect = max(1, int((self._context.limits.connect_seconds - spent_connecting) * 1000))
@@ -241,10 +243,11 @@ class Transfer(Generic[Token]):
             self.curl.setopt(pycurl.CONNECTTIMEOUT_MS, connect)
             self._connect_ms = connect
 
-    # A libcurl callback. It must not raise.
-
     def _on_body(self, data: bytes) -> int | None:
-        """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
+        """Keep the start of the body. libcurl calls this for each chunk, so it must not raise.
+
+        Return None to continue, or 0 to make libcurl drop the connection, as when the body exceeds the size limit.
+        """
         if not self._header_lines:  # With no status line, libcurl treats all bytes as an HTTP/0.9 body.
             self._preamble += data  # This text is never shown.
             return None if response.awaits_status_line(self._preamble) else 0
@@ -299,11 +302,12 @@ class Transfer(Generic[Token]):
         connected_us = self.setup.connected_after()
         if connected_us is None:
             return PhaseTimings(total_ms=total_ms)
+        # Connecting includes the time before libcurl got the request.
         connect_ms = (self.active_since - self.submitted_at) * 1000
         if self.setup.opened_connection:
             connect_ms += connected_us / 1000
         if not self._header_lines and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
-            return PhaseTimings(connect_ms=connect_ms, total_ms=total_ms)
+            return PhaseTimings(connect_ms=connect_ms, total_ms=total_ms)  # The transfer ended during the upload.
         # The response can start before the request is fully written.
         sent_us = max(connected_us, getinfo(pycurl.POSTTRANSFER_TIME_T))
         send_ms = (sent_us - connected_us) / 1000
@@ -319,8 +323,8 @@ class Transfer(Generic[Token]):
         system_error = self.curl.getinfo(pycurl.OS_ERRNO)
         if (failure := self.setup.classify_error(code, system_error, text)) is not None:
             return failure
-        requested = self.request.options
-        if requested is not None and requested.tls is not None and errors.is_endpoint_tls_error(code, text):
+        has_own_tls = self.request.options is not None and self.request.options.tls is not None
+        if has_own_tls and errors.is_endpoint_tls_error(code, text):
             return ErrorClass.TLS_FAILED, errors.clean_message(text)
         if code == pycurl.E_OPERATION_TIMEDOUT and self._is_connect_timeout(now):
             return ErrorClass.CONNECT_TIMEOUT, errors.clean_message(text)

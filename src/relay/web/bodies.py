@@ -1,8 +1,8 @@
 """Read request bodies within size and time limits, and send responses.
 
 The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies of
-authenticated requests share `MAX_BUFFERED_BYTES` of memory, and `relay.web.anonymous` bounds the others. If a response
-is sent before the body has been read, the connection is closed.
+authenticated requests share `MAX_BUFFERED_BYTES` of memory. `relay.web.anonymous` limits the memory of unauthenticated
+requests. If a response is sent before the body has been read, the connection is closed.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ DISCARD_BYTES = 32 * 1024 * 1024
 MAX_BUFFERED_BYTES = buffer_limit(128 * 1024 * 1024)
 """The total size of the partially read request bodies in one process.
 
-`fair_share` lets tenants that hold little of it go somewhat beyond this limit.
+A tenant that uses little of this memory may go somewhat beyond the limit: see `fair_share`.
 """
 
 ARRIVED_BODY = "relay.body"
@@ -51,11 +51,14 @@ HALF_CLOSED = "relay.half_closed"
 
 
 LatestLimit = Callable[[], Awaitable[int]]
-"""A function that loads a size limit again, because a body exceeds the cached one."""
+"""A function that reloads a size limit. It is called when a body exceeds the cached limit, which may be outdated."""
 
 
 class Spool(Protocol):
-    """A place for a body of more than `threshold` bytes. It has its own limit, so `write` can raise `ProblemError`."""
+    """Storage that keeps a body of more than `threshold` bytes out of memory.
+
+    It has its own size limit, so `write` can raise `ProblemError`.
+    """
 
     threshold: int
 
@@ -150,8 +153,10 @@ class RequestBody:
         The result is empty if the body went to `spool`.
         """
         if self.content_length > limit:
-            limit = await _raised_limit(self.content_length, limit, latest)
-        body, size, reserved = io.BytesIO(), 0, 0  # Unlike a bytearray, this becomes bytes without a copy.
+            limit = await _recheck_limit(self.content_length, limit, latest)
+        body = io.BytesIO()  # Unlike a bytearray, this becomes bytes without a copy.
+        size = 0  # The bytes received so far, including those that went to the spool.
+        reserved = 0  # The bytes reserved in `budget`.
         try:
             while not self.ended:
                 message = await self._receive()
@@ -159,15 +164,17 @@ class RequestBody:
                 if message["type"] == "http.disconnect":
                     raise Disconnected
                 chunk: bytes = message.get("body", b"")
-                if (size := size + len(chunk)) > limit:
-                    limit = await _raised_limit(size, limit, latest)
+                size += len(chunk)
+                if size > limit:
+                    limit = await _recheck_limit(size, limit, latest)
                 if self.spool is not None and max(size, self.content_length) > self.spool.threshold:
                     self._release(body.tell() + len(chunk))
                     self.spool.write(body.getvalue() + chunk)
                     body = io.BytesIO()
                     continue
-                if self.ended and not body.tell():
+                if self.ended and not body.tell():  # The whole body came in one chunk, so it needs no buffer.
                     return chunk
+                # The account already counts an unauthenticated request's memory.
                 if self.account is None or not self.account.is_anonymous:
                     budget.reserve(reserved, len(chunk), self.tenant)
                     reserved += len(chunk)
@@ -206,7 +213,7 @@ def too_large(limit: int) -> ProblemError:
     return reject(ErrorCode.PAYLOAD_TOO_LARGE, f"The request body can be at most {limit} bytes.", limit_bytes=limit)
 
 
-async def _raised_limit(size: int, cached: int, latest: LatestLimit | None) -> int:
+async def _recheck_limit(size: int, cached: int, latest: LatestLimit | None) -> int:
     """Load the limit again in case it was raised, and return it. Raise `ProblemError` if `size` still exceeds it."""
     limit = cached if latest is None else await latest()
     if size > limit:

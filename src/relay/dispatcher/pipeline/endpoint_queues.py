@@ -4,9 +4,9 @@ As in TCP slow start, the window starts small, grows with each response and shri
 the endpoint's `max_in_flight` or half of the process's slots. With `adaptive_concurrency`, it also shrinks when
 responses slow down ("congestion"), but not for an occasional error.
 
-So that a burst need not wait for the window to grow, an endpoint with `adaptive_concurrency` also gets "credit". New
-events may then exceed its window while half of the process's slots are free. Credit ends with a backlog, with
-`SLOW_SECONDS` without a response, or with "trouble": a failure, a 429 or congestion.
+An endpoint with `adaptive_concurrency` also gets "credit", so that a burst need not wait for the window to grow. With
+credit, new events may exceed the window while half of the process's slots are free. Credit ends when the endpoint has a
+backlog, has not responded for `SLOW_SECONDS`, or has "trouble": a failure, a 429 or congestion.
 
 An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
 the endpoint's `EndpointStanding` (responsive, slow, untested or failing) in the `EndpointDirectory`. Its tenant and its
@@ -39,8 +39,7 @@ SLOW_SECONDS = 2.0
 """A response that takes this long makes its endpoint slow. After a faster one, `is_proven` is true for this long."""
 
 STUCK_SECONDS = 0.1
-"""Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
-"""
+"""After this long at its concurrency limit, an endpoint is "stuck", and claims record the wait as a deferral."""
 
 CLAIM_SECONDS = 60.0
 """The longest that a claim is assumed to take, from the query until its deliveries are sent or released.
@@ -53,7 +52,7 @@ MAX_IDLE_QUEUES = 512
 """How long an idle endpoint's concurrency limit is remembered, and for how many endpoints at most."""
 
 DORMANT_SECONDS = 300.0
-"""How long a limit that `adaptive_concurrency` raised is remembered, for the bursts that get no credit."""
+"""How long an idle endpoint keeps a window that `adaptive_concurrency` raised. This helps bursts that get no credit."""
 
 BACKLOG_SECONDS = 1.0
 """An event of this age is part of a backlog."""
@@ -73,7 +72,7 @@ class EndpointQueue:
     peak: int = 0
     window: int = INITIAL_WINDOW
     suspect: bool = False
-    # The concurrency that first attempts keep while the endpoint is suspect.
+    # How many first attempts may be in flight while the endpoint is suspect.
     failing_slots: int = 1
     # Whether the most recently admitted delivery took the last free slot. The limit grows only if it did.
     limited: bool = False
@@ -87,6 +86,7 @@ class EndpointQueue:
     may_borrow: bool = False
     # The deliveries that the next claim may take regardless of the window.
     credit: int = 0
+    # The state of `adaptive_concurrency`, which `on_timed_response` creates.
     adaptive: AdaptiveConcurrency | None = None
     # A claim reports an endpoint as suspect after any error. `mark_suspect` ignores that until this time.
     trusted_until: float = -math.inf
@@ -103,15 +103,16 @@ class EndpointQueues:
         self._active: dict[UUID, EndpointQueue] = {}
         self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._dormant: OrderedDict[UUID, EndpointQueue] = OrderedDict()
-        self._credit_slots = limit // 2
+        self._credit_slots = limit // 2  # Credit applies only while fewer deliveries than this are in flight.
         # Credit leaves this much of a tenant's share to its other endpoints, in case the one on credit hangs.
         self.credit_margin = limit // 16
         self._total_in_flight = 0
         self._troubled_at: OrderedDict[UUID, float] = OrderedDict()
+        # Claims skip these endpoints while a response's request to wait or stop is being stored in the database.
         self._paused: set[UUID] = set()
         # Claims skip these endpoints until their scripts can get a worker.
         self.awaiting_script: set[UUID] = set()
-        self._blocked_at: dict[UUID, float] = {}
+        self._blocked_at: dict[UUID, float] = {}  # When `mark_blocked` last named each endpoint.
         # When each tenant last had a quick response, oldest first.
         self._quick_at: OrderedDict[str, float] = OrderedDict()
 
@@ -120,7 +121,7 @@ class EndpointQueues:
 
         An active or idle endpoint keeps its standing, because its latest results may not have been written yet.
         """
-        self._forget_idle(now)
+        self._expire(now)
         for endpoint, holder in holders.items():
             if (known := self.directory.get(endpoint)) is None:
                 self.directory.put(endpoint, EndpointProfile(holder))
@@ -168,14 +169,17 @@ class EndpointQueues:
                 queue.credit = 2 * len(ages)
 
     def credit(self, endpoint: UUID, now: float, *, planned: int = 0) -> int:
-        """Return how many deliveries the endpoint may take regardless of its window, after `planned` other ones."""
+        """Return how many deliveries the endpoint may take regardless of its window.
+
+        `planned` is the number of deliveries that the next claim is already going to take.
+        """
         queue = self._find(endpoint)
         if queue is None or not queue.credit or now - queue.last_activity_at >= SLOW_SECONDS:
             return 0
         return max(0, min(queue.credit, self._credit_slots - self._total_in_flight - planned))
 
     def note_trouble(self, queue: EndpointQueue, now: float) -> None:
-        """Hold an endpoint with `adaptive_concurrency` to its window for `TROUBLE_SECONDS`."""
+        """Withhold credit from an endpoint with `adaptive_concurrency` for `TROUBLE_SECONDS`."""
         queue.credit, queue.trusted_until = 0, -math.inf
         self._troubled_at[queue.endpoint] = now
         self._troubled_at.move_to_end(queue.endpoint)
@@ -221,7 +225,7 @@ class EndpointQueues:
         """Record an error at an endpoint with `adaptive_concurrency`. Return False if it must count as a failure."""
         if queue.adaptive is None or not queue.adaptive.tolerate_error() or queue.suspect:
             return False
-        # The database reports this error until the next result, however long that takes.
+        # Claims will report the endpoint as suspect until its next result, so ignore those reports with no time limit.
         queue.last_activity_at, queue.trusted_until = now, math.inf
         return True
 
@@ -277,6 +281,7 @@ class EndpointQueues:
             self._blocked_at = {**recent, **dict.fromkeys(endpoints, now)}
 
     def is_blocked_since(self, endpoint: UUID, requested_at: float) -> bool:
+        """Return whether the endpoint became blocked after a claim was requested at `requested_at`."""
         return bool(self._blocked_at) and self._blocked_at.get(endpoint, -math.inf) >= requested_at
 
     def is_paused(self, endpoint: UUID) -> bool:
@@ -302,11 +307,12 @@ class EndpointQueues:
         return INITIAL_WINDOW if queue is None else max(0, _window(queue, now) - queue.in_flight)
 
     def allowance(self, shares: Mapping[UUID, int], now: float) -> ClaimAllowance:
-        """Return the limits for a claim that gives each endpoint a share of its batch.
+        """Return this process's limits for a claim. `shares` has each endpoint's part of the claim's batch.
 
-        `busy` has each endpoint's deliveries in flight. `stuck` lists those that have been full for `STUCK_SECONDS`.
+        In the result, `busy` counts each endpoint's deliveries in flight, and `windows` has its limit including credit.
+        `stuck` lists the endpoints that have been at their limit for `STUCK_SECONDS`.
         """
-        self._forget_idle(now)
+        self._expire(now)
         busy, windows, stuck = {}, {}, []
         for endpoint, share in shares.items():
             queue = self._find(endpoint)
@@ -330,7 +336,8 @@ class EndpointQueues:
     def _find(self, endpoint: UUID) -> EndpointQueue | None:
         return self._active.get(endpoint) or self._idle.get(endpoint) or self._dormant.get(endpoint)
 
-    def _forget_idle(self, now: float) -> None:
+    def _expire(self, now: float) -> None:
+        """Drop the outdated entries of each table. Each `OrderedDict` has its oldest entry first."""
         self.directory.expire(now)
         while self._quick_at and not self.is_proven(next(iter(self._quick_at)), now):
             self._quick_at.popitem(last=False)
@@ -342,6 +349,7 @@ class EndpointQueues:
             self._troubled_at.popitem(last=False)
 
     def _retire_oldest_idle(self) -> None:
+        """Forget the oldest idle queue, or make it dormant if its raised window is worth keeping."""
         endpoint, queue = self._idle.popitem(last=False)
         if queue.adaptive and queue.window > INITIAL_WINDOW and not queue.suspect:
             self._dormant[endpoint] = queue

@@ -1,7 +1,8 @@
 """Track this process's deliveries and their concurrency slots, from claim to response.
 
-A process claims only what it can send at once, so a delivery waits only for its script. `admit` takes a slot of the
-endpoint, a slot of the process and memory for a large payload. `finish` frees them all and is idempotent.
+A process claims only as many deliveries as it can send at once, so a claimed delivery waits only for its transformation
+script. `admit` takes one of the endpoint's slots, one of the process's slots, and memory if the payload is large.
+`finish` frees them all and is idempotent.
 
 Slots and memory are charged to a `CapacityHolder`: one tenant's endpoints of similar health.
 """
@@ -59,7 +60,9 @@ class InFlightDelivery:
     ) -> None:
         self.claimed = claimed
         self.endpoint = endpoint
+        # Marks among the forwarded headers select another retry policy for a vendor's event or a source's test event.
         self.retry = event_policy(endpoint.retry, claimed.forwarded) if claimed.forwarded else endpoint.retry
+        # Only an endpoint that is linked to a vendor source has a `test_retry` policy.
         if endpoint.test_retry is not None and self.is_handler_test:
             self.retry = endpoint.test_retry
         self.requested_at = requested_at
@@ -127,6 +130,7 @@ class InFlightDeliveries:
             return True
         if not self.payloads.shares.headroom(holder):
             return False
+        # An event's deliveries share its payload, but each has its own output. The key is therefore the delivery.
         self._sending[delivery] = holder, delivery
         self.payloads.acquire(holder, delivery, output)
         return True

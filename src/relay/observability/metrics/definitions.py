@@ -54,7 +54,7 @@ def _reason_label(reasons: Iterable[OpenEnum]) -> Label:
 
 
 def label_value(value: str) -> str:
-    """Count a later release's reason as `unknown`, because a process's series are fixed when it starts."""
+    """Return the value, or `unknown` for a reason that a later release added. Series are fixed at startup."""
     return _UNKNOWN if isinstance(value, OpenEnum) and not value.is_known else value
 
 
@@ -80,7 +80,7 @@ def _gauge(
 
 
 def _reported_gauge(name: str, description: str, *labels: Label) -> Metric:
-    """Define a gauge that only the one process that measures the delivery queue reports."""
+    """Define a gauge that comes from a single dispatcher process: the one that measures the delivery queue."""
     return _gauge(name, _DISPATCHER, Merge.REPORT, description, *labels)
 
 

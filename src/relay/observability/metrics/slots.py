@@ -36,8 +36,10 @@ class Cells:
 
     def __init__(self, layout: CellLayout, slot: MetricsSlot | None = None) -> None:
         self._map = None if slot is None else _map(layout, slot)
-        memory = memoryview(bytearray(layout.size * CELL_BYTES) if self._map is None else self._map)
-        self._bytes = memory if self._map is None else memory[HEADER_BYTES:]
+        if self._map is None:
+            self._bytes = memoryview(bytearray(layout.size * CELL_BYTES))
+        else:
+            self._bytes = memoryview(self._map)[HEADER_BYTES:]
         self.values = self._bytes.cast("d")
 
     def close(self) -> None:

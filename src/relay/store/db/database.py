@@ -51,7 +51,10 @@ _REPEATABLE_READ = "set transaction isolation level repeatable read"
 
 _DISABLE_TRANSACTION_TIMEOUT = """
 select set_config('transaction_timeout', '0', {is_local}) where current_setting('transaction_timeout', true) <> '0'"""
-"""Each pool has its own time limit. This is a query because PostgreSQL before 17 rejects the setting's name."""
+"""Turn off the server's `transaction_timeout`, because each pool has its own time limit.
+
+This is a conditional query because PostgreSQL before 17 rejects the setting's name.
+"""
 
 
 TCP_SETTINGS = {
@@ -93,8 +96,8 @@ _TRANSACTION_SETTINGS = {
 }
 """The settings sent with each transaction when a pooler is used.
 
-TCP settings are omitted because the server's TCP connection belongs to the pooler. A default would come too late for a
-transaction that has begun.
+TCP settings are omitted because the server's TCP connection belongs to the pooler. `default_transaction_isolation`
+becomes `transaction_isolation`, because a default does not affect a transaction that has already begun.
 """
 
 
@@ -126,14 +129,17 @@ class Database(StatementRunner):
         setup_sql: str | None = None,
         commits: CommitMode = CommitMode.LOCAL,
     ) -> None:
-        """Wrap a pool. `setup_sql` runs at the start of each transaction when the pool connects through a pooler."""
+        """Wrap a pool. `connections` is a live collection of the connections that the pool has opened.
+
+        `setup_sql` is set only if the pool connects through a pooler. It runs at the start of each transaction.
+        """
         self._pool = ConnectionPool(pool)
         self._connections = connections
         self._timeout = timeout
         self._setup_sql = setup_sql
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
         self.disk: DiskGuard | None = None
-        """The guard of the embedded database's volume. Writes that can wait or be rejected consult it."""
+        """Tracks free space on the embedded database's volume. Writes check it if they can wait or be rejected."""
         # The server process IDs of the sessions that are set to omit attempt history because the disk is nearly full.
         self._sessions_without_history: set[int] = set()
 
@@ -173,14 +179,15 @@ class Database(StatementRunner):
             settings["synchronous_commit"] = commits.value
         connections: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
         # These sessions show other processes which version of Relay is connected: see `upgrade_gate`.
-        announces = name in ANNOUNCING_SESSIONS
+        announces_version = name in ANNOUNCING_SESSIONS
 
         async def dial(*args: Any, **kwargs: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
-            connection = await (connect_through_pooler if pooled else _connect_directly)(*args, **kwargs)
+            open_connection = connect_through_pooler if pooled else _connect_directly
+            connection = await open_connection(*args, **kwargs)
             connections.add(connection)
             return connection
 
-        server_settings = {"application_name": CONNECTING if announces else name}
+        server_settings = {"application_name": CONNECTING if announces_version else name}
         if not pooled:
             server_settings |= settings
         with errors.translate_errors():
@@ -189,7 +196,7 @@ class Database(StatementRunner):
                 min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
                 max_size=size,
                 connect=dial,
-                init=partial(announce_schema, name=name) if announces else None,
+                init=partial(announce_schema, name=name) if announces_version else None,
                 timeout=connect_seconds,
                 command_timeout=timeout,
                 server_settings=server_settings,
@@ -219,7 +226,7 @@ class Database(StatementRunner):
 
     @asynccontextmanager
     async def _prepared_connection(self, timeout: float | None) -> AsyncIterator[Connection]:
-        """Borrow a connection that needs a pooler's transaction, or its timeline recorded."""
+        """Borrow a connection. Start a transaction if it uses a pooler, and record its timeline if that is tracked."""
         async with self._acquire(timeout) as connection:
             if self._setup_sql is None:
                 await record_timeline(connection)
@@ -271,9 +278,10 @@ class Database(StatementRunner):
             shared = SharedTransaction(connection)
             with sharing(shared):
                 yield connection
+            # The block postponed these steps, so that all transactions take their locks in the same order.
             for step in (*shared.version_steps, *shared.last_steps):
                 await step()
-            await connection.execute("select")  # This fails in an aborted transaction, but a commit would not.
+            await connection.execute("select")  # This raises in an aborted transaction. A commit would only roll back.
         for step in shared.later_steps:
             await step()
 
@@ -290,8 +298,10 @@ class Database(StatementRunner):
 
     @asynccontextmanager
     async def _acquire(self, timeout: float | None = None) -> AsyncIterator[Connection]:
+        """Borrow a connection within the time limit, and translate the block's database errors to Relay's own."""
         effective_timeout = self._timeout if timeout is None else min(timeout, self._timeout)
-        # This runs several times per event, so the error handlers are entered only after an error.
+        # This runs several times per event. To save time, the context managers that handle errors do not wrap the
+        # block. The `except` clauses enter them and raise the error again.
         try:
             async with asyncio.timeout(effective_timeout):
                 connection = await self._pool.borrow()

@@ -1,4 +1,4 @@
-"""Keep the previous release's processes away from the features that they would mishandle, and older ones out.
+"""Keep the previous release's processes from features that they would mishandle, and lock out older releases.
 
 The number of a version's newest migration identifies the version. Every session has that number in a setting. Other
 sessions cannot see a setting, so one session of each worker also holds the number as a shared advisory lock.
@@ -10,8 +10,8 @@ Two checks protect the features in `gated_features.sql`:
   oldest allowed schema number in `upgrade_fence`. From then on, a query of an older gateway or dispatcher fails when it
   is planned, in `passes_upgrade_fence.sql`.
 
-A cached plan skips the fence. An older session therefore takes the lock before its first plan, and the fence rises only
-while no such session holds it.
+A cached query plan skips the fence. An older session therefore takes the advisory lock before it plans its first query,
+and the fence is raised only while no such session holds the lock.
 """
 
 from __future__ import annotations

@@ -63,8 +63,8 @@ class IdempotencyKey:
 class NewEvent:
     """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs.
 
-    `is_unwanted` means that the event has no deliveries but is no dead letter, because filters rejected it or a
-    vendor sent it.
+    An event without deliveries is normally a dead letter. `is_unwanted` marks the exceptions: filters rejected the
+    event, or a vendor sent it.
     """
 
     envelope: Envelope
@@ -90,6 +90,7 @@ class AppendResult(StrEnum):
     REVIVED = "revived"
     """The event had been canceled because it was not replicated in time, and this retry of the request restored it."""
     REPLAYED = "replayed"
+    """The request is a duplicate of an earlier one, whose response it gets."""
     CONFLICT = "conflict"
     """The idempotency key was used for other content, or an event id that must be unique is taken."""
     RATE_LIMITED = "rate_limited"
@@ -136,7 +137,7 @@ class StaleSnapshot(Exception):
 
 
 class CustomersChanged(Exception):
-    """These customers were deleted, or no longer have the uids that named them. Nothing was written."""
+    """Some customers were deleted, or no longer have the uids that the requests used. Nothing was written."""
 
     def __init__(self, customers: set[Customer]) -> None:
         super().__init__(f"{len(customers)} customers changed")
@@ -178,7 +179,7 @@ class Journal:
         - `rules_mark` is the UUID of the cached rules' version. With it, changes to other tenants' endpoints do not
           make `versions` outdated.
         - `offer` comes from a dispatcher that is ready to send. A single event's deliveries may be leased to it.
-        - `are_repeats` is for events from `find_repeats`, which need no disk space.
+        - `are_repeats` skips the check for disk space. Set it for the duplicates that `find_repeats` found.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
@@ -198,12 +199,12 @@ class Journal:
         }
         timeout = self._longer_timeout(group)
         disk = self._database.disk
-        space = UNGUARDED if disk is None or are_repeats else disk.writing(_stored_bytes(group))
+        disk_guard = UNGUARDED if disk is None or are_repeats else disk.writing(_stored_bytes(group))
         borrowed = self._database.long_transaction(timeout) if timeout else self._database.connection()
         fast_rows: Sequence[asyncpg.Record] = ()
         general_rows: Sequence[asyncpg.Record] = ()
-        async with space, _release_if_unknown(offer, group), borrowed as connection:
-            if len(group) == 1 and len(customers) <= 1 and _is_ordinary(group[0]):
+        async with disk_guard, _release_if_unknown(offer, group), borrowed as connection:
+            if len(group) == 1 and len(customers) <= 1 and _fits_fast_path(group[0]):
                 arguments = shared | _one_event_arguments(group[0], customers) | (offer.arguments() if offer else {})
                 name = "append_and_lease" if offer else "append_one_event"
                 fast_rows = await connection.fetch(*statements.bind(name, **arguments), timeout=timeout)
@@ -222,10 +223,11 @@ class Journal:
     async def review_duplicate(
         self, key: tuple[str, str, str], first: UUID, *, has_subject: bool
     ) -> tuple[str | None, bool]:
-        """Return the type of an event that a vendor sent again, and whether its `first` copy is lost.
+        """Return the type of an event that a vendor sent again, and whether its first copy is lost.
 
-        It is lost if retention removed its payload before it reached an endpoint. Its idempotency `key`, given as
-        (tenant, source, key), is then free again.
+        `first` is that copy's receipt ID, and `key` is its (tenant, source, idempotency key). The copy is lost if
+        retention removed its payload before it reached an endpoint. The idempotency key is then freed for the new copy.
+        If the event `has_subject`, it does not count as lost after a later erasure, which may have covered it.
         """
         async with self._database.connection() as connection:
             (row,) = await connection.fetch(statements.text("review_duplicate"), *key, first, has_subject)
@@ -243,7 +245,7 @@ class Journal:
             return []
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("find_repeated_keys"), *_key_columns(group))
-        return [row["ordinal"] - 1 for row in rows]
+        return [row["ordinal"] - 1 for row in rows]  # An ordinal is a position in the batch, counted from 1.
 
     def _longer_timeout(self, group: Sequence[NewEvent]) -> float | None:
         """Return the time needed to store the largest payload, or None if the pool's time limit is enough."""
@@ -324,7 +326,7 @@ def _batch_results(batch: asyncpg.Record, group: Sequence[NewEvent], customers: 
     if batch["is_stale"]:
         raise StaleSnapshot
     if changed := batch["changed_customers"]:
-        raise CustomersChanged({customers[position - 1] for position in changed})
+        raise CustomersChanged({customers[ordinal - 1] for ordinal in changed})
     assert len(batch["results"]) == len(group), "an existing idempotency key stays locked until its row is read"
     rows = sorted(batch["results"], key=itemgetter("ordinal"))
     lsn_before, timeline, has_newer_rules = batch["lsn_before"] or 0, batch["timeline"] or 0, batch["has_newer_rules"]
@@ -338,8 +340,8 @@ def _appended(
     row: asyncpg.Record, partition: int, lsn_before: int, timeline: int, *, has_newer_rules: bool
 ) -> Appended:
     """Convert a row of the SQL type `append_result`."""
-    _, name, number, is_closed, wait_ms, earlier, head, tail = row
-    result = _RESULTS[name]
+    _ordinal, result_name, number, is_closed, wait_ms, original_id, head, tail = row
+    result = _RESULTS[result_name]
     if result is AppendResult.CONFLICT:
         return Appended(result, None, None)
     if result is AppendResult.RATE_LIMITED:
@@ -348,13 +350,16 @@ def _appended(
     position = JournalPosition(partition, number)
     response = None if head is None or tail is None else head + str(position).encode() + tail
     return Appended(
-        result, position, response, earlier, lsn_before, timeline, bool(is_closed), has_newer_rules=has_newer_rules
+        result, position, response, original_id, lsn_before, timeline, bool(is_closed), has_newer_rules=has_newer_rules
     )
 
 
 @asynccontextmanager
 async def _release_if_unknown(offer: LeaseOffer | None, group: Sequence[NewEvent]) -> AsyncIterator[None]:
-    """Release the offered leases if the append may have committed, so that its deliveries do not wait for expiry."""
+    """Release the offered leases if the append fails but may have committed.
+
+    Otherwise, its deliveries would wait until their leases expire.
+    """
     try:
         yield
     except BaseException as error:
@@ -363,7 +368,7 @@ async def _release_if_unknown(offer: LeaseOffer | None, group: Sequence[NewEvent
         raise
 
 
-def _is_ordinary(event: NewEvent) -> bool:
+def _fits_fast_path(event: NewEvent) -> bool:
     """Return whether `append_one_event` can store the event."""
     envelope = event.envelope
     is_small = len(envelope.payload) <= LARGE_PAYLOAD_BYTES
@@ -380,6 +385,7 @@ def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
         "partition": event.partition,
         "tenant": envelope.tenant,
         "source": envelope.source,
+        # The default event ID follows from the receipt ID, so it is not stored.
         "event_id": None if envelope.event_id == ids.write(ids.EVENT, envelope.receipt_id) else envelope.event_id,
         "type": envelope.type,
         "schema": envelope.schema,
@@ -396,6 +402,7 @@ def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
 
 
 def _schema_pin(envelope: Envelope) -> bool | None:
+    """Return whether the sender chose the event's schema, or None if the event has no schema."""
     return None if envelope.schema is None else envelope.is_schema_pinned
 
 
@@ -410,12 +417,12 @@ def _one_event_arguments(event: NewEvent, customers: Sequence[Customer]) -> dict
         "retention": event.envelope.payload_retention_seconds,
         "deliveries": deliveries,
         "endpoints": endpoints,
-        "customer": customer and customer.id,
-        "customer_uid": customer and customer.uid,
-        "key": key and key.key,
-        "fingerprint": key and key.fingerprint,
-        "response_head": key and key.response_head,
-        "response_tail": key and key.response_tail,
+        "customer": customer.id if customer else None,
+        "customer_uid": customer.uid if customer else None,
+        "key": key.key if key else None,
+        "fingerprint": key.fingerprint if key else None,
+        "response_head": key.response_head if key else None,
+        "response_tail": key.response_tail if key else None,
     }
 
 
@@ -467,7 +474,7 @@ def _event_options(
         envelope.subject_digest or envelope.has_unique_id or envelope.payload_retention_seconds or envelope.deliver_at
         for envelope in envelopes
     )
-    if not has_options and set(lifetimes) <= {None, key_seconds}:
+    if not has_options and set(lifetimes) <= {None, key_seconds}:  # Every key has the batch's default lifetime.
         return None
     return [
         (

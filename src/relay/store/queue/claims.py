@@ -39,7 +39,7 @@ PROBE_GRACE_SECONDS = 5.0
 _BRIEF_BLOCKS = (None, DeferralReason.ENDPOINT_CONCURRENCY, DeferralReason.RATE_LIMIT)
 """The values of `UnclaimedBacklog.blocked_by` that mean no block, or one that ends soon."""
 
-_PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
+_HEADERS_DECODER = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
 
 class ClaimInterrupted(StoreUnavailable):
@@ -59,7 +59,10 @@ class LargePayload(NamedTuple):
 
 
 SelectPayloads = Callable[[Sequence[LargePayload]], Mapping[LargePayload, bytes | None]]
-"""Returns the payloads that the caller has memory for, each with its content if the caller already has that."""
+"""A function that selects the large payloads that the caller has memory for.
+
+It maps each selected payload to its content if the caller already has that, and to None if the claim must read it.
+"""
 
 
 class UnclaimedBacklog(NamedTuple):
@@ -87,8 +90,8 @@ class Claim:
         contended: Whether an eligible endpoint was skipped because another process had locked it.
         newly_blocked: (endpoint, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
-        starts_from_demand: Endpoints with `adaptive_concurrency` that have no failure or recent 429 on record. Their
-            claims may grow quickly to keep up with new events.
+        starts_from_demand: Endpoints whose claims may grow quickly to keep up with new events. They have
+            `adaptive_concurrency`, and no failure or recent 429 on record.
         deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
         missing_events: The (delivery id, lease token) pairs of claimed deliveries whose event is not in the journal.
             They are not in `deliveries`.
@@ -146,7 +149,7 @@ class LeaseRequest(NamedTuple):
         """Return the most deliveries to lease from each endpoint."""
         if shares := self.allowance.shares:
             return [shares[endpoint] for endpoint in self.endpoints]
-        # Split the batch evenly. The first endpoints get the remainder.
+        # Split the batch evenly. The first endpoints get the remainder: 10 deliveries for 3 endpoints are [4, 3, 3].
         count = len(self.endpoints)
         return [(self.batch + index) // count for index in reversed(range(count))]
 
@@ -185,9 +188,10 @@ class LeaseOffer:
 
     def accept(self, rows: Sequence[asyncpg.Record], payload: bytes) -> None:
         """Take the leases from the rows of a committed `append_and_lease`."""
+        # An event that must wait for standbys gets no leases, so no quorum check needs the real timeline.
         self.claim.numbering = XidEpoch(timeline=0, session=0)
         for row in rows:
-            if row["id"] is not None:
+            if row["id"] is not None:  # Each lease's row also has the columns of its endpoint and its event.
                 _add_endpoint(self.claim, row)
                 self.claim.deliveries.append(_claimed(row, row, payload, self.request.token))
                 self.claim.event_ages.append(0.0)
@@ -213,10 +217,11 @@ class ClaimStore:
     ) -> Claim:
         """Lease up to `batch` due deliveries from the given distinct endpoints.
 
-        Each endpoint spends one rate limit token per delivery. An endpoint whose circuit breaker has cooled down, or
-        whose probe is overdue, yields one delivery as a probe. One whose breaker holds only retries yields first
-        attempts. A blocked endpoint is marked once with the limit that blocks it. When the block ends, each delivery
-        gets a `deferred` attempt for every limit that it waited for.
+        - Each leased delivery uses one token of its endpoint's rate limit.
+        - If a circuit breaker has cooled down, or its probe is overdue, one delivery is leased as a probe.
+        - If a circuit breaker blocks only retries, first attempts are still leased.
+        - A blocked endpoint is marked once with the limit that blocks it. When the block ends, each delivery gets a
+          `deferred` attempt for every limit that it waited for.
 
         Args:
             allowance: This process's limits, which apply in addition to each endpoint's own.
@@ -229,7 +234,10 @@ class ClaimStore:
         request = LeaseRequest(endpoints, batch, token, lease_seconds, allowance, quorum)
         async with self._database.connection() as connection:
             session = connection.get_server_pid()
-            rows = await _lease_unblocked(connection, request) or await _lease_any(connection, request, self._limits)
+            rows = await _lease_unblocked(connection, request)
+            if not rows:
+                rows = await _lease_any(connection, request, self._limits)
+        # A row without a delivery ID only describes an endpoint.
         leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
         try:
             events = await self._events(leased)
@@ -258,10 +266,14 @@ class ClaimStore:
     async def _payloads(
         self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
     ) -> Mapping[LargePayload, bytes | None]:
-        """Return the selected payloads, without the largest ones if other work holds the memory to read them."""
+        """Read the selected payloads.
+
+        Reading more than `LARGE_BYTES` needs a share of memory that other work also uses. If that is not free in time,
+        the unread payloads above this size are left out.
+        """
         largest = max((payload.size for payload, content in selected.items() if content is None), default=0)
-        async with claim_turn(largest) as has_turn:
-            if has_turn:
+        async with claim_turn(largest) as has_memory:
+            if has_memory:
                 return await self._read_payloads(leased, selected)
             affordable = dict(selected)
             for payload, content in selected.items():
@@ -272,7 +284,7 @@ class ClaimStore:
     async def _read_payloads(
         self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
     ) -> Mapping[LargePayload, bytes | None]:
-        """Read the selected payloads that have no content yet. It stays None if the event has just been erased."""
+        """Fill in the content that `selected` lacks. The content stays None if its event has just been erased."""
         unread = {payload.receipt_id for payload, content in selected.items() if content is None}
         if not unread:
             return selected
@@ -292,8 +304,8 @@ class ClaimStore:
             return leased
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("read_claimed_events"), list(days.values()), list(days))
-        older = {row["receipt_id"]: row for row in rows}
-        return [older.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
+        events_by_receipt = {row["receipt_id"]: row for row in rows}
+        return [events_by_receipt.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
 
 
 async def _lease_unblocked(connection: Connection, request: LeaseRequest) -> list[asyncpg.Record]:
@@ -322,6 +334,7 @@ async def _lease_any(connection: Connection, request: LeaseRequest, limits: Queu
 
 
 def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
+    """Record an endpoint's state in the claim, from any of the endpoint's rows."""
     endpoint = row["endpoint_id"]
     if row["is_suspect"] and row["claimed_count"]:
         claim.suspect.add(endpoint)
@@ -336,6 +349,8 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
             if row["newly_blocked_names"] is not None:
                 name, tenant = row["newly_blocked_names"]
                 claim.newly_blocked += ((EndpointRef(name, tenant, endpoint), blocked_by),)
+    # `revisit_seconds` is the time until the next delivery can be claimed. `refill_seconds` replaces it if due
+    # deliveries are waiting for rate limit tokens.
     if (refill_seconds := row.get("refill_seconds")) is not None:
         claim.remainders[endpoint] = UnclaimedBacklog(
             refill_seconds, row["claimed_count"], blocked_by, awaits_tokens=True
@@ -351,6 +366,7 @@ def _add_delivery(
     payloads: Mapping[LargePayload, bytes | None],
     token: UUID,
 ) -> None:
+    """Add a leased delivery to the claim's `deliveries`, `over_budget` or `missing_events`."""
     payload = None if event is None else event["payload"]
     if payload is None and (large := claim.large.get(row["id"])):
         if large not in payloads:
@@ -386,7 +402,7 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         event["content_type"],
         payload,
         event["payload_sha256"],
-        _PAIRS.decode(forwarded) if forwarded else (),
+        _HEADERS_DECODER.decode(forwarded) if forwarded else (),
         event["hops"],
         row["internal_failures"] or 0,
         row["cut_short_tries"] or 0,

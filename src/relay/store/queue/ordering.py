@@ -3,7 +3,8 @@
 At an ordered endpoint, only the first delivery of each ordering key can be due. The others are parked. Releasing a
 delivery makes it due. A mark is a row in `order_marks`, which says that a key's next delivery may be ready for release.
 
-With `latest_only`, a delivery is replaced by a later one of its series: the same ordering key, type and vendor source.
+At an endpoint with `latest_only`, a later delivery of the same series replaces an earlier one. A series is the
+deliveries that share an ordering key, a type and a vendor source.
 """
 
 from __future__ import annotations
@@ -27,7 +28,11 @@ RELEASE_BATCH = 200
 """The number of marks that one release consumes. Each ordered delivery waits for one or two releases."""
 
 FIRST_CHANGE_BATCH, CHANGE_BATCH = 2_500, 1_000
-"""The deliveries that one step reorders. The request that changes an endpoint takes two steps of the first size."""
+"""The number of deliveries that one step reorders.
+
+The request that changes an endpoint runs two steps of `FIRST_CHANGE_BATCH`. A background job does the rest in steps of
+`CHANGE_BATCH`.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,11 +57,11 @@ class ParkedReleaseResult:
 
 
 class OrderingStore:
-    """The queue operations of ordered delivery. Claims must not share a connection with `releases`."""
+    """Releases parked deliveries. `releases` is a connection pool, which must not share a connection with claims."""
 
     def __init__(self, releases: Database) -> None:
         self._releases = releases
-        self._next_tenant = ""
+        self._next_tenant = ""  # The tenant at which the next release starts, so that tenants take turns.
 
     async def release(self, *, batch: int = RELEASE_BATCH) -> ParkedReleaseResult:
         """Check `batch` marked keys, divided between tenants, and release each key's next delivery if it is ready."""
@@ -71,7 +76,7 @@ class OrderingStore:
 
 
 class OrderChangeSteps(JobSteps):
-    """Reorders some of an endpoint's backlog."""
+    """The background job that reorders an endpoint's backlog, one batch per step."""
 
     kind = ORDER_CHANGES
 
@@ -85,7 +90,11 @@ class OrderChangeSteps(JobSteps):
 
 
 async def apply_order_change(database: Database, endpoint: UUID) -> None:
-    """Reorder the first deliveries of an endpoint's backlog, and then add the first delivered ones to their series."""
+    """Run the first two steps of an endpoint's ordering change without waiting for the background job.
+
+    The steps reorder the backlog first. If `latest_only` was turned on, they then assign delivered events to their
+    series, because such an event can replace an older dead letter.
+    """
     async with database.connection() as connection:
         for _ in range(2):  # Each step locks its own deliveries, so it needs its own transaction.
             await connection.execute(statements.text("apply_order_change"), endpoint, FIRST_CHANGE_BATCH)
@@ -94,8 +103,14 @@ async def apply_order_change(database: Database, endpoint: UUID) -> None:
 async def replace_outdated(
     connection: Connection, tenant: str, endpoint_by_delivery: Mapping[UUID, UUID]
 ) -> Counter[ReceiptOutcome]:
-    """Replace this transaction's new deliveries that a later event has outdated. Count the receipts that close."""
-    if not await on(connection).fetch("hold_latest_only", tenant, list(set(endpoint_by_delivery.values()))):
+    """Mark this transaction's new deliveries as replaced if their series has a later event.
+
+    Return the number of receipts that this closes, by outcome.
+    """
+    endpoints = list(set(endpoint_by_delivery.values()))
+    # This locks the endpoints that have `latest_only`, and returns a row for each.
+    locked = await on(connection).fetch("hold_latest_only", tenant, endpoints)
+    if not locked:
         return Counter()
     rows = await on(connection).fetch("replace_outdated", tenant, list(endpoint_by_delivery))
     return Counter(ReceiptOutcome(row["outcome"]) for row in rows)

@@ -64,8 +64,8 @@ class GroupMember(Struct, frozen=True):
     """One event in an append.
 
     `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
-    requests with the same idempotency key, in arrival order. `lacks_channels` marks an application's event without
-    channels that reaches no endpoint, although one with channels subscribes to its type.
+    requests with the same idempotency key, in arrival order. `lacks_channels` means that an application's event has no
+    channels and reached no endpoint, although an endpoint that requires channels subscribes to its type.
     """
 
     submission: Submission
@@ -109,7 +109,10 @@ class AppendGroup(Struct, frozen=True):
 
 
 class RoutedEvent(Struct, frozen=True):
-    """An event that was chosen for an append, before its endpoints' filters apply."""
+    """An event that was chosen for an append.
+
+    `route.endpoints` subscribe to the event. `route.rules` has any filters and channels, which are not applied yet.
+    """
 
     submission: Submission
     route: EventRoute
@@ -151,24 +154,27 @@ def select_events(
 ) -> Selection:
     """Remove the events for the next append from the front of the queue.
 
-    The events of a batch request stay together, up to `MAX_BATCH_ROWS` and `MAX_BATCH_BYTES`.
+    The events of a batch request stay together, up to `MAX_BATCH_ROWS` and `MAX_BATCH_BYTES`. With `one_request`, only
+    the events of the first request are taken. A caller that authenticated with another version of the credentials is
+    checked again.
     """
     events: list[RoutedEvent] = []
     missing_endpoint: list[Submission] = []
     rejected: list[tuple[Submission, Problem]] = []
-    version = routes.versions.credentials
+    credentials_version = routes.versions.credentials
     by_key: dict[tuple[str, str, str], RoutedEvent] = {}
     count = 0  # The submissions to dequeue, including those that will not be written.
     rows = size = 0  # The deliveries and the payload bytes of the append.
-    max_group_size: int | None = None  # The limit on events, which only the retries of a failed append have.
+    max_group_size: int | None = None  # The most events to take. It is set only when a failed append is being retried.
     for submission in queue:
         if not events:
             max_group_size = submission.max_group_size
         elif submission.max_group_size != max_group_size:
-            break  # Keep new events out of the retries of a rejected append, which would delay them.
+            break  # Do not mix new events with the retries of a failed append, which would delay them.
         elif one_request and not _is_same_batch(events[-1].submission, submission):
             break
-        if submission.caller.version != version and (problem := recheck_caller(submission.caller)) is not None:
+        needs_recheck = submission.caller.version != credentials_version
+        if needs_recheck and (problem := recheck_caller(submission.caller)) is not None:
             rejected.append((submission, problem))
             count += 1
             continue
@@ -201,9 +207,9 @@ def select_events(
 async def build_group(
     selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime, *, in_turns: bool = True
 ) -> AppendGroup:
-    """Apply the filters, and build the deliveries and responses. `in_turns` lets other tasks run meanwhile.
+    """Apply the filters, and build the deliveries and responses. Raise `Unfilterable` if a payload is too complex.
 
-    Raises `Unfilterable`.
+    With `in_turns`, yield to other tasks after about every `MAX_ROWS` deliveries.
     """
     members, rows = [], 0
     for event in selection.events:
@@ -226,7 +232,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
     An outcome of None means that the submission must be queued again.
     """
     leader = member.submission
-    body: bytes | None
+    body: bytes | None  # The response for the stored event, or None if the leader conflicts with it.
     match appended.result:
         case AppendResult.APPENDED:
             body = b"%b%b%b" % (member.head, str(appended.position).encode(), member.tail)
@@ -247,14 +253,14 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
         case _:
             assert_never(appended.result)
     for follower in member.followers:
-        same = follower.fingerprint == leader.fingerprint
+        is_identical = follower.fingerprint == leader.fingerprint
         if body is None:
             # The first request conflicts with the stored event, but a request with other content may match it.
-            yield follower, KEY_REUSED if same else None
-        elif not same and has_same_content(follower.fingerprint or b"", leader.fingerprint or b""):
+            yield follower, KEY_REUSED if is_identical else None
+        elif not is_identical and has_same_content(follower.fingerprint or b"", leader.fingerprint or b""):
             yield follower, None  # Only their channels differ, so the result depends on the stored event's channels.
         else:
-            yield follower, AlreadyStored(body) if same else KEY_REUSED
+            yield follower, AlreadyStored(body) if is_identical else KEY_REUSED
 
 
 def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]) -> list[Submission]:
@@ -288,9 +294,9 @@ def _distinguish_source(submission: Submission, routes: RoutingTable, credential
 
 
 def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
-    envelope, only = submission.envelope, submission.target_endpoint
-    if only is not None:
-        return routes.route_to(envelope.tenant, only)
+    envelope = submission.envelope
+    if submission.target_endpoint is not None:
+        return routes.route_to(envelope.tenant, submission.target_endpoint)
     if submission.is_source_test:
         return routes.route_test(envelope.tenant, envelope.type, envelope.source)
     return routes.route(envelope.tenant, envelope.type, envelope.source)
@@ -299,9 +305,10 @@ def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
 def _build_member(
     routed: RoutedEvent, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
 ) -> GroupMember:
+    """Build an event's deliveries and response. `routed.route` is its route before the filters, and `route` after."""
     submission = routed.submission
     envelope = submission.envelope
-    presented = submission.caller.presented
+    presented = submission.caller.presented  # The credentials that came with the request.
     is_from_vendor = presented.vendor is not None
     # An event without deliveries is not a dead letter if a vendor sent it or filters rejected it.
     may_be_unwanted = is_from_vendor or bool(routed.route.rules)
@@ -313,7 +320,7 @@ def _build_member(
         signed = presented.signed is not None
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
-    event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
+    event = NewEvent(envelope, partition, key, fan_out, is_unwanted=may_be_unwanted and not fan_out)
     may_lack_channels = not (fan_out or envelope.channels or is_from_vendor or submission.is_source_test)
     lacks_channels = may_lack_channels and any(rule.channels for rule in routed.route.rules)
     return GroupMember(submission, event, route.endpoints, head, tail, routed.followers, lacks_channels)

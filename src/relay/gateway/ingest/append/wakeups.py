@@ -7,7 +7,8 @@ A notification lists the endpoints that have new deliveries. An empty one makes 
 is slower. If the endpoints do not fit in one notification, it lists those whose events go to the fewest endpoints, and
 an empty one follows for the rest. A quiet tenant's event therefore does not wait behind another tenant's large fan-out.
 
-A dispatcher in the same process is woken at once, in memory. A notification follows only if it asks for one.
+A dispatcher in the same process is woken at once, in memory. A notification follows only if that dispatcher asks
+for one.
 """
 
 from __future__ import annotations
@@ -47,7 +48,7 @@ class DispatcherNotifier:
         self._sender = sender
         self._local_dispatcher = local_dispatcher
         self._runtime = runtime
-        self._not_before = 0.0
+        self._not_before = 0.0  # The earliest monotonic time for the next notification.
         # The number of deliveries that have not been announced yet.
         self._pending = 0
         # Maps each endpoint to announce to its event's fan-out: the number of endpoints that the event goes to.
