@@ -95,14 +95,14 @@ class VendorEvent(Struct, frozen=True):
     type: str
     # A valid idempotency key, or None if a redelivery cannot be distinguished from a new event.
     key: str | None
-    # Names are lowercase, and values are printable ASCII.
+    # The headers to pass on to endpoints. Names are lowercase, and values are printable ASCII.
     forwarded: tuple[tuple[str, str], ...] = ()
     payload: bytes = b""
-    # The vendor's webhook that sent the event, if several can use the same ID.
+    # The ID of the vendor's webhook that sent the event, if several webhooks can use the same event ID.
     hook: str = ""
     # Replaces the provider's usual response, if the event also holds a challenge.
     reply: Reply | None = None
-    # These pass `check_subject` and `check_ordering_key`. The key is not among the forwarded headers yet.
+    # Both are already validated (`check_subject`, `check_ordering_key`). The ordering key is not in `forwarded` yet.
     subject: str | None = None
     ordering_key: str | None = None
     # The parts of the request that Relay needs to sign it again for a handler.
@@ -112,7 +112,10 @@ class VendorEvent(Struct, frozen=True):
 
     @property
     def id(self) -> str | None:
-        """The vendor's own ID. A hash is no event ID, because it would outlast the erasure of the payload."""
+        """The vendor's own ID for the event, or None if the key is missing or is a hash.
+
+        A hash must not become the event ID, because it would remain after the payload is erased.
+        """
         return None if self.key is None or self.key.startswith("sha256:") else self.key
 
 

@@ -35,7 +35,11 @@ class Status(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Setup:
-    """A source's progress. `pattern` matches all of its events, and `is_partial` means that more endpoints exist."""
+    """How far a vendor source has been set up.
+
+    `pattern` is a type pattern for all of its events, such as `stripe.*`. `subscribers` are the endpoints that can
+    receive them. `is_partial` means that the tenant has more endpoints than were checked.
+    """
 
     provider: Provider
     status: Status
@@ -47,19 +51,23 @@ class Setup:
 def review_setup(source: Document, endpoints: Document, now: datetime | None = None) -> Setup:
     """Review a vendor source, given the first page of its tenant's endpoints."""
     provider = PROVIDERS[source["provider"]]
-    # The solver checks whether a filter can match.
-    source_routing = SourceRouting(source["name"], source["type_prefix"] or provider.name, provider.name)
-    solver = Solver(MAX_STEPS)
+    type_prefix = source["type_prefix"] or provider.name
+    source_routing = SourceRouting(source["name"], type_prefix, provider.name)
+    solver = Solver(MAX_STEPS)  # It checks whether an endpoint's filter can match any event.
     subscribers = [
         endpoint for endpoint in endpoints["data"] if read_endpoint_routing(endpoint).receives(source_routing, solver)
     ]
     is_partial = endpoints["next_cursor"] is not None
     status = source_status(source, now, is_unreceived=not subscribers and not is_partial)
-    return Setup(provider, status, source_routing.start + ALL, subscribers, is_partial)
+    pattern = source_routing.start + ALL
+    return Setup(provider, status, pattern, subscribers, is_partial)
 
 
 def source_status(source: Document, now: datetime | None = None, *, is_unreceived: bool = False) -> Status:
-    """Return the most urgent state. Without `now`, silence is not checked."""
+    """Return the most urgent state. Without `now`, silence is not checked.
+
+    Set `is_unreceived` if no endpoint can receive the source's events.
+    """
     if PROVIDERS[source["provider"]].needs_secret and not source["has_secret"]:
         return Status.INCOMPLETE
     if _is_rejecting(source["last_rejection"], source["last_event"], source.get("last_duplicate")):
@@ -79,11 +87,13 @@ def _is_silent(source: Document, now: datetime) -> bool:
         source["created_at"],
         *(event["at"] for event in (source["last_event"], source["last_duplicate"]) if event),
     ]
-    return bool((now - max(map(datetime.fromisoformat, times))).total_seconds() >= seconds)
+    last_activity = max(map(datetime.fromisoformat, times))
+    return bool((now - last_activity).total_seconds() >= seconds)
 
 
 def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> bool:
-    # The source has its secret by now, so that cause is fixed.
+    """Return whether the last rejection is newer than each of the `accepted` requests."""
+    # The caller has checked that the source has its secret now, so a rejection for a missing secret is outdated.
     if rejection is None or rejection["cause"] == Rejection.SECRET_MISSING:
         return False
     rejected_at = datetime.fromisoformat(rejection["at"])

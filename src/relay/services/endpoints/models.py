@@ -55,7 +55,9 @@ _NULLABLE = (
     *CREDENTIALS,
     *(option.name for option in OPTIONS if option.nullable),
 )
+"""The fields that a change may set to null, which resets them."""
 
+# The enum is built from the registered transports, which a type checker cannot follow.
 if TYPE_CHECKING:
     Transport = str
 else:
@@ -64,6 +66,7 @@ else:
 
 
 def _only_for(field: str) -> str:
+    """Return a sentence for a field's description that lists the transports that support the field."""
     names = (f"`{name}`" for name, driver in DRIVERS.items() if field not in unsupported_fields(driver))
     return f"Only for {', '.join(names)}."
 
@@ -72,6 +75,7 @@ _GIVEN_CREDENTIALS = {
     name: (given_model(credential) | None, Field(None, description=_only_for(name)))
     for name, credential in CREDENTIALS.items()
 }
+"""The (type, default) of the request field for each kind of credential that a transport declares."""
 
 
 def _check_name(text: str) -> str:
@@ -110,15 +114,18 @@ _MetadataText = Annotated[Text, Field(max_length=MAX_METADATA_TEXT_LENGTH), Afte
 Metadata = Annotated[dict[_MetadataText, _MetadataText], Field(max_length=1_000), AfterValidator(_check_metadata)]
 
 
-def _create_field(option: Option) -> tuple[object, object]:
+def _field_for_create(option: Option) -> tuple[object, object]:
+    """Return the (type, default) of an option's field in a request that creates an endpoint."""
     description = f"{option.description} {option.api_note}".strip()
     if option.nullable or option.default_setting:
+        # If a setting supplies the option's default, null selects it.
         default = None if option.default_setting else option.default
         return validated_type(option) | None, Field(default, description=description)
     return validated_type(option), Field(option.default, description=description)
 
 
-def _change_field(option: Option) -> tuple[object, object]:
+def _field_for_change(option: Option) -> tuple[object, object]:
+    """Return the (type, default) of an option's field in a request that changes an endpoint."""
     return validated_type(option) | None, None
 
 
@@ -128,13 +135,14 @@ def with_options(
     """Return a class decorator that adds the `credentials` fields, and a field from `make_field` for each option."""
 
     def decorate(model: type[M]) -> type[M]:
-        names = list(model.model_fields)
+        names = list(model.model_fields)  # The order of the fields in the API schema.
         for name in credentials:
             names.insert(names.index("tls"), name)
         for option in OPTIONS:
             position = names.index(option.api_before) if option.api_before in names else len(names)
             names.insert(position, option.name)
-        return add_fields(model, {option.name: make_field(option) for option in OPTIONS} | dict(credentials), names)
+        option_fields = {option.name: make_field(option) for option in OPTIONS}
+        return add_fields(model, option_fields | dict(credentials), names)
 
     return decorate
 
@@ -163,7 +171,7 @@ class RetryRule(RequestModel):
         return self
 
 
-@with_options(_create_field, _GIVEN_CREDENTIALS)
+@with_options(_field_for_create, _GIVEN_CREDENTIALS)
 class EndpointNew(RequestModel):
     """The parameters for creating an endpoint. Only `url` is required, and a pull endpoint has none."""
 
@@ -176,6 +184,7 @@ class EndpointNew(RequestModel):
         },
     )
 
+    # The Svix-compatible API's subclasses set this, so that Relay escapes only the URL characters that Svix would.
     keeps_url_literals: ClassVar[bool] = False
 
     url: Text = Field(
@@ -240,7 +249,7 @@ class EndpointNew(RequestModel):
             return given
         if any(driver.is_pulled and given.get("transport") == name for name, driver in DRIVERS.items()):
             return {name: value for name, value in given.items() if name != "url"}
-        return {**given, "url": None}
+        return {**given, "url": None}  # `_url_required` reports this as a missing field.
 
     @field_validator("url", mode="before")
     @classmethod
@@ -250,7 +259,7 @@ class EndpointNew(RequestModel):
         return value
 
 
-@with_options(_change_field, _GIVEN_CREDENTIALS)
+@with_options(_field_for_change, _GIVEN_CREDENTIALS)
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `delay_seconds`, `description`, `filter`,
@@ -264,7 +273,7 @@ class EndpointChange(RequestModel):
         nullable=_NULLABLE,
     )
 
-    keeps_url_literals: ClassVar[bool] = False
+    keeps_url_literals: ClassVar[bool] = False  # See `EndpointNew`.
 
     url: Text | None = None
     name: Name | None = None

@@ -32,7 +32,10 @@ from relay.web.auth.caller import require_permission
 from relay.web.problems import ProblemError
 
 _HIDDEN_FIELDS = {"url", "headers", "tls", "oauth2", *CREDENTIALS}
-"""These count as changed whenever a request sets them. Otherwise, a preview would confirm a guess of a hidden value."""
+"""The fields whose values the API can hide.
+
+They count as changed whenever a request sets them. Otherwise, a preview would confirm a guess of a hidden value.
+"""
 
 
 @query(Scope.ADMIN)
@@ -48,17 +51,19 @@ async def preview_endpoint(ctx: Context, endpoint_id: UUID, change: EndpointChan
     if active_script(config) or active_script(endpoint.config):
         await ctx.use_portal_quota(PortalQuota.BULK_SCRIPT_TESTS)
     impact = await _preview(ctx, Proposal([ProposedEndpoint(endpoint, config)]))
+    # Report the changed fields whose effect a preview cannot show.
     hidden = _HIDDEN_FIELDS & change.model_fields_set
     impact.coverage.not_tried = sorted({*untried_fields(endpoint.config, config), *hidden})
-    is_vendors = endpoint.has_vendor_source
+    has_vendor = endpoint.has_vendor_source
     if config.source is not None and config.source != endpoint.config.source:
-        is_vendors = await ctx.deps.endpoints.handlers.is_vendor_source(ctx.tenant, config.source)
-    return Previewed(impact=impact, warnings=warn_of_change(ctx, endpoint.config, config, has_vendor_source=is_vendors))
+        has_vendor = await ctx.deps.endpoints.handlers.is_vendor_source(ctx.tenant, config.source)
+    return Previewed(impact=impact, warnings=warn_of_change(ctx, endpoint.config, config, has_vendor_source=has_vendor))
 
 
 @query(Scope.ADMIN, portal=True)
 async def preview_removal(ctx: Context, endpoint_id: UUID) -> Impact:
-    return await _preview(ctx, Proposal([ProposedEndpoint(await load_endpoint(ctx, endpoint_id), None)]))
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    return await _preview(ctx, Proposal([ProposedEndpoint(endpoint, None)]))
 
 
 @query(Scope.ADMIN)
@@ -81,12 +86,13 @@ async def preview_schema_changes(ctx: Context, changes: SchemaChanges) -> Impact
 
 
 async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEFAULT_LIMITS) -> Impact:
-    """Run a preview. It has one part for each endpoint and each event type, and they share a budget.
+    """Run a preview in parts: one for each changed endpoint, and one for each event type that schema changes affect.
 
-    The parts that can harm existing traffic run first, in case the budget runs out.
+    The parts share a budget of time and payload bytes, so the changes that can harm existing traffic run first. The
+    `Trial` holds that budget, and collects the results in its `tally`. The tally's `gaps` say what was not covered.
     """
-    require_permission(ctx.caller, get_payload.permission)
-    turns = ctx.deps.preview_turns
+    require_permission(ctx.caller, get_payload.permission)  # A preview reads payloads.
+    turns = ctx.deps.preview_turns  # This queues previews, and keeps the schema catalog from one to the next.
     async with turns.hold(ctx.caller.actors_tenant, by_customer=ctx.customer_access is not None):
         trial = Trial(ctx, limits)
         parts = [partial(try_endpoint, trial, proposal, change) for change in proposal.endpoints if is_risky(change)]
@@ -106,7 +112,7 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
     if trial.sampler.may_miss_types:
         trial.tally.gaps.append(MISSING_TYPES)
     impact = trial.tally.impact()
-    if ctx.customer_access is None:
+    if ctx.customer_access is None:  # The caller is not a customer, so the examples may come from its customers.
         await _add_uids(ctx, impact.examples)
     return impact
 

@@ -1,8 +1,12 @@
 """Convert stored receipts and deliveries into response models. Timelines contain only recorded times.
 
-A delivery's `held_reason` and `held_until` describe a limit that blocks its endpoint. Its `awaited` is the earlier
-event that it waits for at an ordered endpoint. A receipt's `routed_at` is set only if the event matched no endpoint on
-arrival, and a later re-drive (resend) routed it.
+The inputs are the store's `DeliveryView` and `ReceiptView`. Among their fields:
+
+- A delivery's `held_reason` and `held_until` describe a limit that blocks its endpoint.
+- A delivery's `awaited` is the earlier event that it waits for at an ordered endpoint.
+- A receipt's `expected` is its number of deliveries.
+- A receipt's `past` has the state of each delivery before each of its re-drives (resends).
+- A receipt's `routed_at` is set only if the event matched no endpoint on arrival, and a later re-drive routed it.
 """
 
 from __future__ import annotations
@@ -49,6 +53,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
     Set `confirmed_by_commit` if events need no replica confirmation. Only then does the timeline show when the event
     was confirmed, because storing the time of a replica's confirmation would take a second write per event.
     """
+    timeline = receipt.timeline(view.received_at, _timeline_events(view, confirmed_by_commit=confirmed_by_commit))
     return ReceiptShown(
         receipt_id=ids.write(ids.RECEIPT, view.id),
         event_id=view.event_id,
@@ -75,12 +80,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         deliveries=[
             DeliveryShown(**_delivery_fields(delivery), attempts=delivery.attempts) for delivery in view.deliveries
         ],
-        timeline=[
-            _timeline_entry(entry)
-            for entry in receipt.timeline(
-                view.received_at, _timeline_events(view, confirmed_by_commit=confirmed_by_commit)
-            )
-        ],
+        timeline=[_timeline_entry(entry) for entry in timeline],
     )
 
 
@@ -94,6 +94,7 @@ def show_delivery(
     *,
     incomplete: bool,
 ) -> DeliveryDetail:
+    """Convert a delivery with its attempts. `requests` and `transformations` have one item for each attempt."""
     fields = _delivery_fields(view)
     for url in {attempt.display_url for attempt in attempts}:
         fields["last_error"] = mask_error(fields["last_error"], url)
@@ -101,8 +102,8 @@ def show_delivery(
         **fields,
         tenant=tenant,
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
-        event_id=event and event.event_id,
-        type=event and event.type,
+        event_id=event.event_id if event else None,
+        type=event.type if event else None,
         test=event is not None and event.is_test,
         attempt_count=view.attempts,
         withheld_headers=withheld_headers(event.forwarded) if event and event.is_for_handler else [],
@@ -138,16 +139,16 @@ def waiting_for(view: DeliveryView) -> str | None:
         return WAITS_FOR_SCHEDULE
     if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
         return view.held_reason
-    # Resending a successful delivery clears its last error.
-    is_resent = view.redriven_at is not None and view.last_error is None
-    return WAITS_FOR_RETRY if view.attempts and not is_resent else None
+    # A successful delivery that was resent has attempts but no last error. It is not waiting for a retry.
+    is_resent_success = view.redriven_at is not None and view.last_error is None
+    return WAITS_FOR_RETRY if view.attempts and not is_resent_success else None
 
 
 def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
-    if view.is_behind_backlog:
+    if view.is_behind_backlog:  # Earlier deliveries will still be using up the rate limit when this one is due.
         return None
     if view.state is DeliveryState.SCHEDULED:
         return _scheduled_attempt(view)
@@ -174,7 +175,7 @@ def boundary(view: DeliveryView) -> Boundary:
 
 def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
     """Return the fields of `DeliveryBase`, with credentials masked."""
-    newer = view.cancellation.replaced_by if view.cancellation else None
+    newer_receipt = view.cancellation.replaced_by if view.cancellation else None
     return {
         "id": str(view.id),
         "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
@@ -184,15 +185,15 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "status": view.status.value,
         "canceled": view.canceled_by is not None,
         "canceled_by": view.canceled_by,
-        "replaced_by": newer and ids.write(ids.RECEIPT, newer),
-        "replaced_by_event_id": view.cancellation and view.cancellation.newer_event_id,
+        "replaced_by": ids.write(ids.RECEIPT, newer_receipt) if newer_receipt else None,
+        "replaced_by_event_id": view.cancellation.newer_event_id if view.cancellation else None,
         "history_omitted": view.history_omitted,
         "generation": view.generation,
         "acked_at": timestamps.write_optional(view.acked_at),
         "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),
         "scheduled_for": timestamps.write_optional(view.scheduled_for),
         "waiting_for": waiting_for(view),
-        "waiting_for_event": view.awaited and _awaited_event(view.awaited),
+        "waiting_for_event": _awaited_event(view.awaited) if view.awaited else None,
         "reason": view.dead_reason,
         "boundary": boundary(view),
         "last_error": mask_error(view.last_error),
@@ -228,18 +229,22 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         # With a quorum of one, the commit is also the confirmation and the time of the 202.
         yield receipt.TimelineEvent(TimelineWhat.CONFIRMED, view.committed_at)
         yield receipt.TimelineEvent(TimelineWhat.ACCEPTED, view.committed_at)
-    yield from _routing(view)
+    yield from _routing_events(view)
     yield from _past_redrives(view)
-    reported = {ended.redriven_at for ended in view.past} | {view.routed_at}
+    listed_redrives = {ended.redriven_at for ended in view.past} | {view.routed_at}
     for delivery in view.deliveries:
-        # A delivery that a later replay added did not exist when the event was routed.
-        if view.routed_at is not None and (delivery.generation or delivery.redriven_at in (None, view.routed_at)):
+        # List the re-drive that routed the event, but not for a delivery that a later replay added. Such a delivery is
+        # in generation 0, and its `redriven_at` is the time of that replay.
+        is_from_later_replay = not delivery.generation and delivery.redriven_at not in (None, view.routed_at)
+        if view.routed_at is not None and not is_from_later_replay:
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
         # Skip the latest re-drive if it was already listed with the delivery's earlier history.
-        if delivery.redriven_at is not None and delivery.redriven_at not in reported:
+        if delivery.redriven_at is not None and delivery.redriven_at not in listed_redrives:
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
         if canceled := delivery.cancellation:
-            yield receipt.TimelineEvent(_ending(canceled.replaced_by), canceled.at, delivery.consumer, delivery.id)
+            yield receipt.TimelineEvent(
+                _canceled_or_replaced(canceled.replaced_by), canceled.at, delivery.consumer, delivery.id
+            )
         elif delivery.acked_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
         if delivery.dead_at is not None:
@@ -248,7 +253,7 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         yield receipt.TimelineEvent(TimelineWhat.CLOSED, view.closed_at)
 
 
-def _ending(replaced_by: UUID | None) -> TimelineWhat:
+def _canceled_or_replaced(replaced_by: UUID | None) -> TimelineWhat:
     return TimelineWhat.REPLACED if replaced_by else TimelineWhat.CANCELED
 
 
@@ -262,11 +267,13 @@ def _past_redrives(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
         if ended.acked_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
         if ended.canceled_at is not None:
-            yield receipt.TimelineEvent(_ending(ended.replaced_by), ended.canceled_at, consumer, ended.delivery_id)
+            yield receipt.TimelineEvent(
+                _canceled_or_replaced(ended.replaced_by), ended.canceled_at, consumer, ended.delivery_id
+            )
         yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
 
 
-def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
+def _routing_events(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
     """Yield a `routed` timeline entry if the event matched an endpoint on arrival, and `dead_lettered` if not."""
     if view.expected and view.routed_at is None:
         yield receipt.TimelineEvent(TimelineWhat.ROUTED, view.committed_at)
@@ -277,7 +284,7 @@ def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
 def _attempt(
     view: AttemptView, request: RequestShown | None, transformation: AttemptTransformation | None
 ) -> AttemptShown:
-    # An attempt that an earlier version stored may still contain a token.
+    # Mask tokens here too, because an attempt that an earlier version stored may still contain one.
     url = view.display_url
     return AttemptShown(
         attempt=view.attempt,

@@ -1,7 +1,12 @@
 """Manage sources. A secret is returned only by the call that generates it.
 
-A source with a `provider` is a vendor's, and the `vendors` module stores it. Any other is an application's. A
-`secret_version` comes from a console form, whose change is rejected if the secret has changed since.
+A source with a `provider` belongs to a vendor, and the `vendors` module stores it. Any other source belongs to an
+application. An endpoint that names a source is "linked" to it. The `forwarding` module keeps those endpoints up to date
+when a vendor source's secret or type prefix changes.
+
+A console form passes the `secret_version` that it showed. The change is rejected if the secret has changed since then.
+
+`apply_change` passes the credentials' current `version` to a write for optimistic locking, and retries on a conflict.
 """
 
 from __future__ import annotations
@@ -59,22 +64,19 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
         if new.provider is None:
             source, secret = await _create(ctx, tenant, new)
         else:
-            source, secret = await vendors.create(ctx, tenant, new.provider, new), None
+            source = await vendors.create(ctx, tenant, new.provider, new)
+            secret = None
     warnings = await forwarding.adopt_endpoints(ctx, source)
-    return await _with_endpoints(
-        ctx,
-        source,
-        SourceCreated.of(
-            source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
-        ),
-        warnings,
+    created = SourceCreated.of(
+        source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
+    return await _with_endpoints(ctx, source, created, warnings)
 
 
 @query()
 async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> SourcePage:
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.sources.sources(ctx.tenant, before=before, limit=params.limit + 1)
+    rows = await ctx.sources.sources(ctx.tenant, before=before, limit=params.limit + 1)  # One more reveals a next page.
     sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
     links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
     shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
@@ -99,27 +101,29 @@ async def change_source(
     warnings = []
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
-        vendor = source.vendor
+        old_vendor = source.vendor
         if change.forward_to is not None:
-            if vendor is None:
+            if old_vendor is None:
                 raise invalid_field("forward_to", _NEEDS_PROVIDER)
             forwarding.check_url(ctx, change.forward_to)
-        if vendor is None:
+        if old_vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
-            await forwarding.check_links(ctx)
+            await forwarding.check_links(ctx)  # This finds links by comparing secrets, so it needs the old secret.
+            # A handler's cutoff is the time before which it gets no events.
             cutoffs = await forwarding.read_cutoffs(ctx, source)
-            source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
-            warnings = await forwarding.follow_prefix(ctx, source, vendor)
+            source = await vendors.change(ctx, source_id, old_vendor, change, secret_version)
+            secret = None
+            warnings = await forwarding.follow_prefix(ctx, source, old_vendor)
             if change.secret is not None:
                 warnings += await forwarding.share_secret(ctx, source, overlap_seconds=0.0, old_cutoffs=cutoffs)
-                warnings += await _warn_of_waiting(ctx, source, vendor)
+                warnings += await _warn_of_new_signatures(ctx, source, old_vendor)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
     if change.forward_to is not None:
         changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
-    return await _with_endpoints(ctx, source, changed, warnings, replace(source, vendor=vendor))
+    return await _with_endpoints(ctx, source, changed, warnings, before=replace(source, vendor=old_vendor))
 
 
 @command(is_repair=True)
@@ -129,16 +133,16 @@ async def rotate_source(
     warnings = []
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
-        vendor = source.vendor
-        if vendor is None:
+        old_vendor = source.vendor
+        if old_vendor is None:
             source, secret = await _rotate(ctx, source_id, secret_version)
         else:
             await forwarding.check_links(ctx)
             cutoffs = await forwarding.read_cutoffs(ctx, source)
-            source = await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version)
+            source = await vendors.rotate(ctx, source_id, old_vendor.provider, rotation.secret, secret_version)
             secret = None
             warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
-            warnings += await _warn_of_waiting(ctx, source, vendor)
+            warnings += await _warn_of_new_signatures(ctx, source, old_vendor)
     shown = _shown(ctx, source, base_url)
     return SourceRotated(
         id=shown.id,
@@ -160,7 +164,10 @@ async def remove_source(ctx: Context, source_id: UUID) -> None:
 
 
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
-    """Create a vendor source and its endpoint, or neither. No event arrives in between, because the URL is unknown."""
+    """Create a vendor source and its endpoint, or neither.
+
+    No event can arrive between the two steps, because nobody knows the source's ingest URL yet.
+    """
     if new.provider is None:
         raise invalid_field("forward_to", _NEEDS_PROVIDER)
     if tenant != ctx.tenant:
@@ -181,7 +188,8 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     return await _with_endpoints(ctx, source, created, warnings)
 
 
-async def _warn_of_waiting(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
+async def _warn_of_new_signatures(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
+    """Warn that the source's new secret will sign the events that are still waiting to be delivered."""
     assert source.vendor is not None, "a source's provider cannot change"
     if ctx.client.is_apply_step:  # `relay apply` warns in its plan.
         return []
@@ -226,7 +234,9 @@ async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow,
 async def _change(
     ctx: Context, source_id: UUID, change: SourceChange, secret_version: str | None
 ) -> tuple[SourceRow, Secret | None]:
-    secret, update = _generate_secret(ctx), partial(validate_change, change)
+    """Change an application's source. Also return its new secret, if the change gave it one."""
+    secret = _generate_secret(ctx)  # The store uses it only if the source needs one.
+    update = partial(validate_change, change)
 
     async def apply(version: int) -> tuple[SourceRow, bool]:
         return await ctx.sources.change_source(
@@ -281,6 +291,7 @@ def _reject_vendor_settings(body: VendorSettings) -> None:
 
 @contextmanager
 def source_errors() -> Iterator[None]:
+    """Convert the exceptions of the source stores to API errors."""
     try:
         yield
     except NoSuchSource:
@@ -297,7 +308,8 @@ def source_errors() -> Iterator[None]:
         raise invalid_field(None, detail) from None
     except InvalidOption as error:
         message = str(error)
-        raise invalid([FieldError(pointer(*error.field.split(".")), f"{message[0].upper()}{message[1:]}.")]) from None
+        sentence = f"{message[0].upper()}{message[1:]}."
+        raise invalid([FieldError(pointer(*error.field.split(".")), sentence)]) from None
     except NotOwnSecret:
         detail = "Your organization controls this source's secret. To change how it is used, also set your own secret."
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN)) from None

@@ -65,7 +65,8 @@ async def rotate(
 ) -> SourceRow:
     if given is None and (name := find_provider(provider).secret_name):
         raise invalid_field("secret", f"Provide the vendor's new {name}. Relay cannot generate it.")
-    secret, overlap = _given_secret(provider, given) or _new_token(ctx), ctx.deps.secret_overlap_seconds
+    secret = _given_secret(provider, given) or _new_token(ctx)
+    overlap = ctx.deps.secret_overlap_seconds
     return await apply_source_change(
         ctx,
         source_id,
@@ -75,7 +76,10 @@ async def rotate(
 
 
 def _check_size_limit(ctx: Context, requested: int | None, stored: int | None) -> None:
-    """Reject a new limit that the gateway would not honor. A form can send the stored one back."""
+    """Reject a restricted customer's size limit if it exceeds Relay's own, because the gateway would not honor it.
+
+    The stored limit is always accepted, because a form can send it back unchanged.
+    """
     allowed = ctx.deps.limits.max_payload_bytes
     if ctx.is_restricted and requested is not None and requested != stored and requested > allowed:
         raise invalid_field("max_payload_bytes", f"Your key cannot exceed Relay's size limit. Use at most {allowed}.")

@@ -24,7 +24,7 @@ MAX_EXAMINED = 1000
 MAX_SAMPLES = 10
 
 MAX_WORK = 16 * MAX_STEPS
-"""The payload bytes and filter steps, added together, after which a test examines no further events."""
+"""A test stops reading events once the sum of their payload bytes and filter steps reaches this limit."""
 
 
 @query(Scope.ADMIN, portal=True)
