@@ -29,7 +29,7 @@ async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool)
     if counts.unreadable and await reencryption.has_users_without_key():
         problem = f"{_secrets(counts.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
         warnings.append(f"{problem}. Run `relay admin reencrypt` to list the affected endpoints and sources.")
-    # An `unnamed` secret's key was not identified. With several keys, it may be an older one.
+    # `unnamed` counts the secrets whose key was not identified. If there are several keys, they may use an older one.
     outdated = counts.older + (counts.unnamed if len(vault.key_ids) > 1 else 0)
     has_active_old_key = any(not is_retired for key_id, is_retired in retired_by_key.items() if key_id != vault.newest)
     if (outdated or has_active_old_key) and not retired_by_key.get(vault.newest):

@@ -63,7 +63,7 @@ def find_organization(relay: ApiClient) -> str:
     if selected := relay.http.headers.get("relay-tenant"):
         candidates = [relay.call("GET", f"/v1/tenants/{quote(selected, safe='')}")]
     else:
-        # An organization's key sees only one such tenant. An operator's key may see several, which is ambiguous.
+        # Apart from customers, an organization's key sees only its own tenant. An operator's key may see several.
         candidates = first_two_tenants(relay, "organization") + first_two_tenants(relay, "standard")
     if len(candidates) != 1 or candidates[0].get("kind") != "organization":
         raise CommandFailed(
@@ -98,8 +98,7 @@ class BulkUpdate:
     def can_have_channels(self, endpoint: EndpointShown) -> bool:
         """Return whether the endpoint can be given `channels`.
 
-        Vendors' and Relay's own events have no channel, so an endpoint that wants only those would get nothing. The
-        routing rules call an endpoint an `EndpointRouting`, and a source a `SourceRouting`.
+        Vendors' and Relay's own events have no channel, so an endpoint that wants only those would get nothing.
         """
         subscriber = EndpointRouting(
             endpoint["name"], endpoint.get("source"), endpoint["event_types"], endpoint.get("filter")
@@ -153,7 +152,7 @@ class BulkUpdate:
                     raise
 
     def _is_deleted(self, customer: str) -> bool:
-        """Check for a deleted customer, in which an operator gets 403 instead of 404."""
+        """Return whether a customer was deleted. An operator's requests in such a customer get 403 instead of 404."""
         self.relay.act_in(self.organization)
         tenant: TenantShown | None = self._retrying(lambda: self.relay.find(f"/v1/tenants/{customer}"))
         return tenant is None

@@ -1,6 +1,7 @@
 """Describe endpoints, deliveries and errors in plain words. Every template can use this module as `wording`.
 
-A portal's reader has never heard of Relay, so nothing here repeats a stored error, which may name settings.
+A portal's reader has never heard of Relay, so these texts say "we" and "our side". They avoid quoting stored errors,
+which may name Relay's settings.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ GENERIC_PROVIDERS = {
     "api_key": "It sends a key in a header",
     "token": "It sends no credential",
 }
-"""The providers that stand for no particular vendor, and the senders that each one suits."""
+"""The providers that stand for no particular vendor, each with a description of the senders that should use it."""
 
 _ENDPOINT_STATES = {
     "active": Status("Active", "good"),
@@ -61,7 +62,7 @@ _INTERNAL_HEADERS = frozenset(
 
 _UNITS = ((86_400, "day"), (3600, "hour"), (60, "minute"), (1, "second"))
 
-_DEAD_REASONS: Mapping[object, str] = {
+_DEAD_REASON_LABELS: Mapping[object, str] = {
     DeadReason.EXHAUSTED: "Ran out of attempts",
     DeadReason.PERMANENT_FAILURE: "Rejected by the endpoint",
     DeadReason.REFUSED: "Address not allowed",
@@ -76,7 +77,7 @@ _DEAD_REASONS: Mapping[object, str] = {
     DeadReason.INTERNAL_ERROR: error_labels.OUR_ERROR,
 }
 
-_FINAL_FAILURES: Mapping[object, str] = {
+_DEAD_REASON_EXPLANATIONS: Mapping[object, str] = {
     DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
     DeadReason.PERMANENT_FAILURE: "Your endpoint does not accept this event, so we will not retry it.",
     DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
@@ -89,7 +90,7 @@ _FINAL_FAILURES: Mapping[object, str] = {
     DeadReason.ERASED: "The event's content was deleted, so we stopped sending it.",
 }
 
-_WAITS: Mapping[object, str] = {
+_WAIT_EXPLANATIONS: Mapping[object, str] = {
     "paused": "It will be sent when the endpoint is active again.",
     "order": "Events are sent in order, and another event must be delivered first.",
     "breaker": "Deliveries to this endpoint keep failing, so we are waiting before we try again.",
@@ -100,7 +101,7 @@ _WAITS: Mapping[object, str] = {
 
 def error_label(code: str, default: str = error_labels.OUR_ERROR) -> str:
     """Return a few words for an error class, an endpoint's `last_error` or a dead letter's reason."""
-    return _DEAD_REASONS.get(code) or error_labels.error_label(code, default)
+    return _DEAD_REASON_LABELS.get(code) or error_labels.error_label(code, default)
 
 
 def duration(seconds: float) -> str:
@@ -174,22 +175,25 @@ STATE_CHOICES = [
     (state.value, "Failed, not retried" if state is DeliveryState.DEAD else status.label)
     for state, status in STATES.items()
 ]
-"""The options of a filter by state. Beside them, "Failed" selects both failed states."""
+"""The (value, label) options of a filter by state.
+
+`dead` has a longer label here, because the filter's plain "Failed" option selects both `retrying` and `dead`.
+"""
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
     status = ERASED if delivery.reason == DeadReason.ERASED else STATES[delivery.state]
-    return status._replace(explanation=_circumstance(delivery) or status.explanation)
+    return status._replace(explanation=_specific_explanation(delivery) or status.explanation)
 
 
-def _circumstance(delivery: DeliveryShown | DeliveryDetail) -> str | None:
+def _specific_explanation(delivery: DeliveryShown | DeliveryDetail) -> str | None:
     """Return a more exact explanation than that of the delivery's state, if there is one."""
     if delivery.canceled_by is CanceledBy.TRANSFORMATION:
         return "The endpoint's transformation canceled this delivery."
-    if delivery.reason and not delivery.reason.is_known:
+    if delivery.reason and not delivery.reason.is_known:  # A later release stored this reason.
         return f"We stopped sending this event ({delivery.reason})."
     if delivery.status not in ("pending", "in_flight"):
-        return _FINAL_FAILURES.get(delivery.reason)
+        return _DEAD_REASON_EXPLANATIONS.get(delivery.reason)
     if delivery.waiting_for == "ack":
         return "Your endpoint received this event but has not confirmed it yet."
     is_retry = delivery.state is DeliveryState.RETRYING
@@ -197,8 +201,8 @@ def _circumstance(delivery: DeliveryShown | DeliveryDetail) -> str | None:
         return "We are trying again now." if is_retry else "This event is being sent."
     is_stopped = delivery.endpoint_state in ("paused", "disabled")
     waiting_for = "paused" if is_stopped else delivery.waiting_for
-    if waiting_for in _WAITS:
-        return _WAITS[waiting_for]
+    if waiting_for in _WAIT_EXPLANATIONS:
+        return _WAIT_EXPLANATIONS[waiting_for]
     if is_retry and not has_failed(delivery):
         return "This event is queued to be resent."
     return None
@@ -208,7 +212,7 @@ def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
     """Return whether a delivery failed for good, or is waiting after a failed attempt."""
     if delivery.status != "pending":
         return delivery.status == "dead"
-    # A resent delivery keeps its last error.
+    # A resent delivery keeps its old error, which does not count until a new attempt has been made.
     return delivery.last_error is not None and not delivery.awaits_resend
 
 
@@ -228,7 +232,10 @@ def stored_error_label(error: str | None) -> str:
 
 
 def error_code(last_error: str | None) -> str:
-    """Return the code that starts a stored error, such as `http_503`, or an empty string if it has no label."""
+    """Return the first word of a stored error as a code, or an empty string if `error_labels` has no label for it.
+
+    An HTTP status such as `503` becomes `http_503`.
+    """
     code = re.split(r"[ :]", last_error or "")[0]
     if code.isdecimal():
         return f"http_{code}"
@@ -248,17 +255,20 @@ def attempt_note(attempt: AttemptShown) -> str:
         return (attempt.reason or "").removeprefix("not sent: ")
     if attempt.error_class in SERVICE_ERRORS:
         return (attempt.reason or "").removeprefix(f"{attempt.error_class}: ")
-    return "There was no response." if attempt.error_class else attempt.snippet or ""
+    if attempt.error_class:
+        return "There was no response."
+    return attempt.snippet or ""
 
 
 def attempt_status(attempt: AttemptShown) -> Status:
-    tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
+    is_success = attempt.outcome_class is OutcomeClass.SUCCESS
+    tone = "good" if is_success else "bad"
     if attempt.status_code is not None:
         return Status(f"HTTP {attempt.status_code}", tone)
     if _was_stopped_by_script(attempt):
-        return Status("Not sent", "wait" if tone == "good" else tone)
+        return Status("Not sent", "wait" if is_success else "bad")
     if attempt.error_class is None:  # This is a queue's confirmation, or a pull consumer's ack or nack.
-        return Status("Acknowledged" if tone == "good" else "Rejected", tone)
+        return Status("Acknowledged" if is_success else "Rejected", tone)
     return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)
 
 

@@ -1,7 +1,7 @@
 """Remove the endpoints that a file does not list, unless that would abandon a backlog.
 
-A busy endpoint is never idle, so only events from before the apply count as its backlog. A later event that misses the
-removal becomes a dead letter, and the apply's warning says how to send it to another endpoint.
+A busy endpoint always has deliveries, so only events from before the apply count as its backlog. A later event becomes
+a dead letter if it is not delivered before the removal. The apply then warns how to send it to another endpoint.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _DRAIN_SECONDS = 15.0
 _PAGE_SIZE = 100
 
 _OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.PENDING)
-"""Pending deliveries are read twice, because one can move either way between two queries."""
+"""Pending deliveries are read twice, because a delivery can enter or leave `in_flight` between two queries."""
 
 
 async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint]) -> None:
@@ -98,6 +98,6 @@ async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None
 
 
 async def _has_dead_letters(client: Client, endpoint: Endpoint) -> bool:
-    # The name alone also matches a removed endpoint that had it.
+    # `since` excludes the dead letters of a removed endpoint that had the same name.
     params = {"consumer": endpoint.config.name, "since": timestamps.write(endpoint.created_at), "limit": 1}
     return bool((await list_dead_letters(client, parse_filter(DeadLetterQuery, params))).data)

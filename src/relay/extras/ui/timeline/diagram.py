@@ -3,8 +3,9 @@
 In a swimlane, time runs from left to right, to scale. Positions are percentages of its width, and the number of shapes
 is bounded. The input is the API's JSON.
 
-A `Step` is a period in a delivery's history. Its `line` is the state during the period, its `mark` is what happened at
-the end, and `then` is the state afterward. Times are in milliseconds since the request.
+A `Step` is a period in a delivery's history, from `start` to `end`. Its `line` is the delivery's state during the
+period, its `mark` is the milestone that ended it, and `then` is the state until the next step. Times are in
+milliseconds since the event arrived.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ MIN_WIDTH = 0.4
 
 MARKER_WIDTH = 3.2
 
-_LINES = {
+_WAIT_STYLES = {
     Interval.IN_PROGRESS: ("went", "Queued"),
     Interval.BACKOFF: ("backoff", "Waiting to retry"),
     Interval.BLOCKED: ("blocked", "Waiting for the endpoint"),
@@ -48,7 +49,7 @@ _LINES = {
 }
 """The CSS class and the label of each kind of wait."""
 
-_MARKERS = {
+_MARKER_STYLES = {
     Milestone.FAILED: ("failed", "Attempt failed"),
     Milestone.RECEIVED: ("received", "Received"),
     Milestone.ACKED: ("acked", "Delivered"),
@@ -59,17 +60,18 @@ _MARKERS = {
 }
 """The CSS class and the label of each kind of marker."""
 
-_RECORDING_MS = 2000.0
+_SHARED_MARKER_MS = 2000.0
 """An attempt and the outcome that follows it within this time share one marker."""
 
-_OUTCOMES = {(Milestone.RECEIVED, Milestone.ACKED), (Milestone.FAILED, Milestone.DEAD)}
+_ATTEMPT_OUTCOME_PAIRS = {(Milestone.RECEIVED, Milestone.ACKED), (Milestone.FAILED, Milestone.DEAD)}
 
 
 @dataclass(frozen=True, slots=True)
 class StageSummary:
     """One of the four stages, in plain words.
 
-    `status` says how far the event got there: `passed`, `retrying`, `stopped`, or `ahead` if it has not passed.
+    `status` is the event's progress in this stage: `passed`, `retrying`, `stopped`, or `ahead` if the stage is still to
+    be completed.
     """
 
     stage: Stage
@@ -80,7 +82,7 @@ class StageSummary:
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """A period in a delivery's swimlane: an attempt or a wait."""
+    """An attempt or a wait in a delivery's swimlane, from position `x` to `end`. `kind` is its CSS class."""
 
     x: float
     end: float
@@ -108,6 +110,7 @@ class Swimlane:
 def stage_summaries(receipt: ReceiptShown, retrying: int = 0) -> list[StageSummary]:
     """Describe the four stages. `retrying` is the number of deliveries that failed and will be retried."""
     accepted, stored, sent, confirmed = stages(receipt)
+    # Leave out the canceled and replaced deliveries.
     deliveries = [delivery for delivery in receipt["deliveries"] if not is_unsent(delivery)]
     return [
         StageSummary(accepted, "Accepted", accepted.status.name.lower(), _after(accepted.at_ms)),
@@ -121,8 +124,8 @@ def _after(milliseconds: float | None) -> str:
     return "time not recorded" if milliseconds is None else f"after {format_duration(milliseconds)}"
 
 
-def _was_requested(canceled: DeliveryShown) -> bool:
-    """Return whether a canceled delivery made a request. A script's cancellation counts as an attempt without one."""
+def _made_request(canceled: DeliveryShown) -> bool:
+    """Return whether a canceled delivery made a request. A script's cancellation is an attempt with no request."""
     attempts_without_request = 1 if is_canceled_by_script(canceled) else 0
     return canceled["attempts"] > attempts_without_request
 
@@ -132,7 +135,7 @@ def _nothing_to_send_summary(stage: Stage, receipt: ReceiptShown) -> StageSummar
     is_unrouted = receipt["state"] == "open" and receipt["reason"] is not None
     return StageSummary(
         stage,
-        title="Not delivered" if any(map(_was_requested, receipt["deliveries"])) else "Not sent",
+        title="Not delivered" if any(map(_made_request, receipt["deliveries"])) else "Not sent",
         status="stopped" if is_unrouted else "ahead",
         summary="canceled" if receipt["deliveries"] else "no endpoint",
     )
@@ -149,7 +152,7 @@ def _sending_summary(stage: Stage, deliveries: Sequence[DeliveryShown], retrying
         status, count, state = "retrying", retrying, "will retry"
     elif outstanding:
         status, count, state = "ahead", outstanding, "pending"
-    elif undelivered:
+    elif undelivered:  # The remaining deliveries were discarded.
         status, count, state = "ahead", len(undelivered), "abandoned"
     else:
         return StageSummary(stage, "Sent", "passed", f"to {count_of(total, 'endpoint')}")
@@ -162,7 +165,7 @@ def _confirmation_summary(stage: Stage, receipt: ReceiptShown, deliveries: Seque
         ack_times = [entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "acked"]
         return StageSummary(stage, "Confirmed", "passed", _after(max(ack_times, default=None)))
     stages_with_dead_letters = {delivery["boundary"] for delivery in deliveries if is_dead(delivery)}
-    status = "stopped" if "B4" in stages_with_dead_letters else "ahead"
+    status = "stopped" if "B4" in stages_with_dead_letters else "ahead"  # B4 is this stage's code.
     acked = sum(state_of(delivery) == "delivered" for delivery in deliveries)
     if acked:
         summary = f"by {acked:,} of {len(deliveries):,}"
@@ -177,7 +180,8 @@ def scale_for(receipt: ReceiptShown, histories: Iterable[Sequence[Step]]) -> Tim
     """Choose the axis that all of an event's swimlanes share."""
     times = first_times(receipt)
     last = max((steps[-1].end for steps in histories), default=0.0)
-    return fit_scale(times.get("routed", times.get("committed", 0.0)), last)
+    first = times.get("routed", times.get("committed", 0.0))
+    return fit_scale(first, last)
 
 
 def swimlane(steps: Sequence[Step], scale: TimeScale) -> Swimlane:
@@ -187,18 +191,20 @@ def swimlane(steps: Sequence[Step], scale: TimeScale) -> Swimlane:
 
 
 def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
+    """For each step after the first, yield the wait that preceded it, and then the step itself."""
     for before, step in pairwise(steps):
-        yield from _wait(before.end, step.start, before.then, scale)
+        yield from _wait_segment(before.end, step.start, before.then, scale)
         if step.attempt is not None and step.mark is not None:
             title = f"Attempt {step.attempt['attempt']} took {format_duration(step.end - step.start)}"
             yield Segment(scale.x(step.start), scale.x(step.end), "attempt", title)
         else:
-            yield from _wait(step.start, step.end, step.line, scale)
+            yield from _wait_segment(step.start, step.end, step.line, scale)
 
 
-def _wait(start: float, end: float, line: Interval, scale: TimeScale) -> Iterator[Segment]:
-    if line in _LINES:
-        kind, label = _LINES[line]
+def _wait_segment(start: float, end: float, line: Interval, scale: TimeScale) -> Iterator[Segment]:
+    """Yield a segment for the period if its state is a kind of wait, and nothing otherwise."""
+    if line in _WAIT_STYLES:
+        kind, label = _WAIT_STYLES[line]
         yield Segment(scale.x(start), scale.x(end), kind, f"{label} for {format_duration(end - start)}")
 
 
@@ -217,13 +223,13 @@ def _markers(steps: Sequence[Step], scale: TimeScale) -> Iterator[Marker]:
     for step, following in zip_longest(steps, steps[1:]):
         if following is not None and _shares_marker(step, following):
             continue
-        if step.mark in _MARKERS:
-            kind, label = _MARKERS[step.mark]
+        if step.mark in _MARKER_STYLES:
+            kind, label = _MARKER_STYLES[step.mark]
             yield Marker(scale.x(step.end), kind, f"{label} {_after(step.end)}")
 
 
 def _shares_marker(attempt: Step, outcome: Step) -> bool:
-    return (attempt.mark, outcome.mark) in _OUTCOMES and outcome.end - attempt.end < _RECORDING_MS
+    return (attempt.mark, outcome.mark) in _ATTEMPT_OUTCOME_PAIRS and outcome.end - attempt.end < _SHARED_MARKER_MS
 
 
 def _spread_out(markers: Sequence[Marker]) -> list[Marker]:
@@ -231,6 +237,7 @@ def _spread_out(markers: Sequence[Marker]) -> list[Marker]:
     kept: list[Marker] = []
     for marker in reversed(markers):
         x = min(marker.x, kept[-1].x - MARKER_WIDTH) if kept else marker.x
-        if x >= max(marker.x - 1.5 * MARKER_WIDTH, LEFT):
+        leftmost = max(marker.x - 1.5 * MARKER_WIDTH, LEFT)  # `LEFT` is the start of the axis.
+        if x >= leftmost:
             kept.append(replace(marker, x=round(x, 2)))
     return kept[::-1]

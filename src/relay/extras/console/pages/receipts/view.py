@@ -63,7 +63,7 @@ class ExcludedRow(NamedTuple):
 
 
 class ExcludedSection(NamedTuple):
-    """The endpoints that did not get the event. Without `rows`, `note` says that the tenant has none."""
+    """The endpoints that did not get the event. If `rows` is empty, `note` says that the tenant has no endpoints."""
 
     heading: str
     rows: list[ExcludedRow]
@@ -83,9 +83,16 @@ class StepRow(NamedTuple):
 class EventView:
     """Everything that is shown about an event.
 
-    `back` is set in the side panel, to the URL of the list beside it. `customer` is the name of the event's customer,
-    unless the user is that customer. `once` is the forms' one-time token. `verdict` is the summary at the top, with its
-    main `button` and `more` actions. `exchange` is the selected attempt.
+    Attributes:
+        snapshot: The loaded receipt, with one page of its deliveries and their attempts.
+        selection: The delivery, attempt, filter (`show`) and page (`start`) that the URL selects.
+        customer: The name of the event's customer, unless the user is that customer.
+        back: In the side panel, the URL of the list beside it. None on the event's own page.
+        once: The forms' one-time token.
+        verdict: The summary at the top of the page.
+        button: The main action beside the verdict. `more` has the other actions.
+        exchange: The request and response of the selected attempt.
+        is_update: Whether this is a live update of a page that is already open.
     """
 
     snapshot: ReceiptSnapshot
@@ -116,6 +123,7 @@ class EventView:
 
     @property
     def countdown(self) -> str:
+        """The time until the verdict's `due_at`, as text."""
         left = milliseconds_between(self.now, parse_timestamp(self.verdict.due_at or self.as_of))
         return f"in {format_duration(left)}" if left > 0 else "now"
 
@@ -132,10 +140,12 @@ class EventView:
         return tenant_url(url, self.tenant)
 
     def select(self, delivery: DeliveryShown, attempt: int | None = None) -> str:
+        """Return the URL that selects a delivery, and optionally one of its attempts."""
         return self.url(delivery=delivery.id, attempt=attempt, show=self.selection.show)
 
     @property
     def live_url(self) -> str:
+        """The URL of the stream of live updates for this view."""
         if self.back is not None:
             return self.url("/panel/live", back=self.back)
         chosen = self.selection
@@ -144,9 +154,10 @@ class EventView:
 
     @property
     def filters(self) -> list[tuple[str, str]]:
-        """The URL and label of the active filter, and of each one that matches some deliveries, but not all.
+        """The URL and label of each delivery filter to offer.
 
-        Of several filters with the same count, only the first is offered.
+        "All" and the active filter are always offered. Another filter is offered if it matches some but not all of the
+        deliveries, and no earlier filter has the same count.
         """
         deliveries = self.receipt.deliveries
         links = [(self.url(), f"All {len(deliveries):,}")]
@@ -181,6 +192,7 @@ class EventView:
     @property
     def steps(self) -> list[StepRow]:
         """The latest timeline entries of the event itself and of the listed deliveries."""
+        # An entry about the event itself has no delivery ID, and no endpoint to name.
         labels: dict[str | None, str] = {None: "", **{row.delivery.id: row.label for row in self.rows}}
         rows = []
         for entry, text in zip(self.receipt.timeline, entry_labels(as_json(self.receipt)), strict=True):
@@ -221,11 +233,13 @@ def event_view(
     payload = None
     if not is_update and snapshot.body is not None:
         payload = payloads.shown(snapshot.body, receipt.payload_bytes, receipt.content_type)
+    # `home` is set if the caller's credential belongs to another tenant.
+    is_acting_for_customer = visit.caller.home and visit.caller.customer
     return EventView(
         snapshot=snapshot,
         selection=selection,
         tenant=visit.selected_tenant,
-        customer=visit.tenant_name if visit.caller.home and visit.caller.customer else None,
+        customer=visit.tenant_name if is_acting_for_customer else None,
         back=back,
         csrf=visit.visitor.form_token(visit.caller.tenant),
         once=new_token(visit.deps),
@@ -248,6 +262,7 @@ def _allowed(visit: PageVisit, offered: Sequence[Action]) -> list[Action]:
 
 
 def _rows(snapshot: ReceiptSnapshot, event_verdict: Verdict, now: datetime) -> tuple[TimeScale, list[DeliveryRow]]:
+    """Return the time axis that the swimlanes share, and a row for each listed delivery."""
     receipt, deliveries = as_json(snapshot.receipt), snapshot.listing.rows
     histories = []
     for delivery in deliveries:
@@ -292,15 +307,15 @@ def _envelope(receipt: ReceiptDetail, delivery: DeliveryShown | None) -> Iterato
 
 def durability(receipt: ReceiptShown) -> str:
     """Describe when the event became durable."""
-    at: dict[str, str] = {entry.what: format_duration(entry.at_ms) for entry in receipt.timeline}
-    if "committed" not in at:
+    elapsed: dict[str, str] = {entry.what: format_duration(entry.at_ms) for entry in receipt.timeline}
+    if "committed" not in elapsed:
         return "Not recorded."
-    if "confirmed" in at:
+    if "confirmed" in elapsed:
         return (
-            f"Written to disk {at['committed']} after the request. Relay is configured to store one copy, so "
+            f"Written to disk {elapsed['committed']} after the request. Relay is configured to store one copy, so "
             "it did not wait for a database replica."
         )
     return (
-        f"Committed {at['committed']} after the request. The required database replicas confirmed the write "
+        f"Committed {elapsed['committed']} after the request. The required database replicas confirmed the write "
         "before the 202 response and the first delivery attempt. The time of confirmation is not recorded."
     )

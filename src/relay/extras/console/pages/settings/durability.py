@@ -24,7 +24,8 @@ class Durability:
     """The guarantee behind a 202 response, and the primary's replication status.
 
     `shortcoming` explains why the guarantee is not met, or is None. `standby_names` is the server's
-    `synchronous_standby_names`.
+    `synchronous_standby_names`. `streaming` counts the listed standbys that are connected, and `caught_up` those that
+    have flushed the primary's WAL. Both are None at quorum 1.
     """
 
     guarantee: str
