@@ -12,10 +12,10 @@ a pool of three quarters of it, and failing ones on a third pool of half of it.
 
 Many small holders can empty the reserve if they are slow to return it. Two further rules prevent that:
 
-- All tenants' slow and failing endpoints together count as one more holder. They leave the reserve, except for the few
-  units that keep them from starving.
-- A request is known to be slow only once it has ended. Beyond its first unit, a holder that has not proven to be quick
-  therefore leaves up to half of the pool, depending on the number of other holders.
+- All tenants' slow and failing endpoints together count as one more holder. They must leave the reserve free, except
+  for the few units that keep them from starving.
+- A request is known to be slow only once it has ended. So a holder that has not proven to be quick may take one unit,
+  and must then leave up to half of the pool free. The more other holders there are, the more it must leave.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from enum import IntEnum
 from typing import NamedTuple
 
 CROWD = 16
-"""Beside this many holders, one that has not proven to be quick leaves half of the pool."""
+"""The number of other holders at which one that has not proven to be quick must leave half of the pool free."""
 
 
 class EndpointStanding(IntEnum):
@@ -67,7 +67,7 @@ def headroom(free: int, held: int, reserve: int, few: int) -> int:
 
 
 class Shares:
-    """The use of one resource. A holder can use the reserve until it has `few` units."""
+    """A count of the units that each holder has of one resource. A holder can use the reserve until it has `few`."""
 
     def __init__(self, capacity: int, *, few: int) -> None:
         self.has_several_tenants = True
@@ -95,14 +95,13 @@ class Shares:
         if not self.has_several_tenants:
             return units
         held = self._held.get(holder, 0)
-        is_unknown = not is_proven and holder.standing not in _SLOW_OR_FAILING
+        is_speed_unknown = not is_proven and holder.standing not in _SLOW_OR_FAILING
         for pool in range(_POOL_COUNTS[holder.standing]):
             units = min(units, headroom(self._free[pool], held, self._reserves[pool], self._few))
-            if is_unknown:
-                # The number of holders other than this one.
-                others = min(len(self._held) - bool(held), CROWD)
-                left_for_others = self._sizes[pool] * others // (2 * CROWD)
-                units = min(units, headroom(self._free[pool], held, left_for_others, 1))
+            if is_speed_unknown:
+                other_holders = len(self._held) - bool(held)  # This holder has an entry only if it has units.
+                left_for_others = self._sizes[pool] * min(other_holders, CROWD) // (2 * CROWD)
+                units = min(units, headroom(self._free[pool], held, reserve=left_for_others, few=1))
         return units
 
     def add(self, holder: CapacityHolder, units: int) -> None:
@@ -111,6 +110,6 @@ class Shares:
             self._free[pool] -= units
         if holder.standing in _SLOW_OR_FAILING:
             self._held_by_slow_or_failing += units
-        # A holder with no units has no entry.
-        if held := self._held.pop(holder, 0) + units:
+        held = self._held.pop(holder, 0) + units
+        if held:  # A holder with no units has no entry.
             self._held[holder] = held

@@ -22,7 +22,7 @@ MAX_TYPOS = 2
 REPLACEMENT_TIME = timedelta(hours=1)
 """A handler that was created up to this long before another was deleted, or later, can replace it."""
 
-# `opened` and `reopened` are different types, however alike they look.
+# Matches a prefix that changes a word's meaning. For example, `reopened` is not a misspelling of `opened`.
 _OPPOSITE = re.compile(r"(?<![a-z])(?:un|re|de)")
 
 
@@ -42,7 +42,10 @@ class SeenType:
 
 @dataclass(frozen=True, slots=True)
 class Handler:
-    """An endpoint that has this source or none. Its state is left out, because a pause loses no handler."""
+    """An endpoint that could receive the source's events: its `source` is this one, or is not set.
+
+    The endpoint's state is left out, because a paused handler does not count as lost.
+    """
 
     settings: EndpointRouting
     created_at: datetime
@@ -68,28 +71,32 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     present = [handler for handler in routing.handlers if handler.removed_at is None]
     working = [handler for handler in present if handler.settings.receives(source_routing, solver)]
 
-    # Each of these is a set of type patterns, such as `stripe.invoice.*`.
+    # Each of these is a set of type patterns, such as `stripe.invoice.*`. `matching_patterns` returns all the patterns
+    # that match one type.
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}
     matching_seen_types = {pattern for name in routing.types for pattern in matching_patterns(name)}
     former = set(_former_patterns(routing, working))
     for_every_type = {ALL, f"{routing.type_prefix}.{ALL}"}
-    # A former handler of every type shows no need for a type that it never got.
+    # A former subscription to every type is no evidence that someone wanted a type that it never received.
     former_specific = former - for_every_type
     unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - matching_seen_types
+    # A subscription may match nothing only because it lacks the prefix: `invoice.*` for `stripe.invoice.*`.
     unmatched_with_prefix = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
     guesses = set(_intended_patterns(routing, present, matching_seen_types, has_handler=bool(working)))
 
-    had_handler = bool(former & for_every_type) or any(seen.was_routed for seen in routing.types.values())
-    had_handler = had_handler or any(handler.settings.source for handler in routing.handlers)
+    was_any_type_routed = any(seen.was_routed for seen in routing.types.values())
+    is_named_by_handler = any(handler.settings.source for handler in routing.handlers)
+    had_handler = bool(former & for_every_type) or was_any_type_routed or is_named_by_handler
+    is_no_type_subscribed = subscribed.isdisjoint(matching_seen_types)
     lost = {}
     for name, seen in sorted(routing.types.items(), key=lambda pair: pair[1].at, reverse=True):
         patterns = set(matching_patterns(name))
         if seen.missed_since is None or seen.is_expired or patterns & subscribed:
             continue
         # The source is cut off if it used to reach a handler, and none of its types does now.
-        is_cut_off = (seen.was_routed and subscribed.isdisjoint(matching_seen_types)) if working else had_handler
-        meant_for_type = (former | unmatched_with_prefix) if seen.was_routed else former_specific
-        is_wanted = bool(patterns & meant_for_type)
+        is_cut_off = (seen.was_routed and is_no_type_subscribed) if working else had_handler
+        wanted_patterns = (former | unmatched_with_prefix) if seen.was_routed else former_specific
+        is_wanted = bool(patterns & wanted_patterns)
         if is_cut_off or is_wanted or any(_misspells(guess, name) for guess in guesses):
             lost[name] = seen
     return lost
@@ -110,7 +117,7 @@ def _former_patterns(routing: Routing, working: Sequence[Handler]) -> Iterator[s
 
 
 def _overlap(first: Collection[str], second: Collection[str]) -> bool:
-    """Return whether a pattern of either collection covers one of the other."""
+    """Return whether a pattern in one collection includes a pattern in the other, as `a.*` includes `a.b`."""
     for narrow, wide in ((first, second), (second, first)):
         for pattern in narrow:
             if not set(matching_patterns(pattern)).isdisjoint(wide):
@@ -121,7 +128,11 @@ def _overlap(first: Collection[str], second: Collection[str]) -> bool:
 def _intended_patterns(
     routing: Routing, present: Sequence[Handler], matching: set[str], *, has_handler: bool
 ) -> Iterator[str]:
-    """Yield what the subscriptions that match none of the source's types may have meant."""
+    """Yield the subscriptions that may be misspelled, because they match none of the source's types.
+
+    `matching` holds the patterns that do match one. A subscription that may be meant for this source is also yielded
+    with the source's prefix, in case the user forgot that.
+    """
     start = f"{routing.type_prefix}."
     for handler in present:
         patterns = handler.settings.event_types
@@ -141,7 +152,8 @@ def _misspells(guess: str, event_type: str) -> bool:
         return True
     for pattern in matching_patterns(event_type):
         is_opposite = guess != pattern and _OPPOSITE.sub("", guess) == _OPPOSITE.sub("", pattern)
-        if (ALL in guess) == (ALL in pattern) and not is_opposite and _is_near(guess, pattern, MAX_TYPOS):
+        has_same_wildcard = (ALL in guess) == (ALL in pattern)
+        if has_same_wildcard and not is_opposite and _is_near(guess, pattern, MAX_TYPOS):
             return True
     return False
 
@@ -150,7 +162,7 @@ def _is_near(first: str, second: str, edits: int) -> bool:
     """Return whether changing, adding or removing up to this many characters makes two texts equal."""
     if first == second or edits == 0:
         return first == second
-    while first[:1] == second[:1]:
+    while first[:1] == second[:1]:  # Skip the common prefix.
         first, second = first[1:], second[1:]
     rests = ((first[1:], second[1:]), (first[1:], second), (first, second[1:]))
     return any(_is_near(*rest, edits - 1) for rest in rests)

@@ -48,11 +48,11 @@ def telemetry_event(level: LogLevel, *, log_name: str = "") -> Callable[[type[E]
     The log name is public. By default it comes from the class, such as `leases_reaped` for `LeasesReaped`.
     """
 
-    def declare(plain: type[E]) -> type[E]:
-        kind = dataclass(frozen=True, slots=True)(plain)
-        kind.log_level = level
-        kind.log_name = log_name or re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
-        EVENT_TYPES.append(kind)
-        return kind
+    def declare(undecorated: type[E]) -> type[E]:
+        event_class = dataclass(frozen=True, slots=True)(undecorated)
+        event_class.log_level = level
+        event_class.log_name = log_name or re.sub(r"(?<=[a-z])(?=[A-Z])", "_", event_class.__name__).lower()
+        EVENT_TYPES.append(event_class)
+        return event_class
 
     return declare

@@ -2,8 +2,8 @@
 
 Relay uses them to sign a request as the vendor would have. A "scheme" is one of the vendor's ways of signing.
 
-They are stored among the event's forwarded headers, so they are erased with the payload. They hold neither the source's
-secret nor a signature that Relay can compute again.
+An event's stored ("forwarded") headers hold these parts as JSON under the name `HEADER`, so they are erased with the
+payload. They include neither the source's secret nor a signature that Relay can compute again.
 """
 
 from __future__ import annotations
@@ -25,9 +25,11 @@ class Layout(Struct, frozen=True, omit_defaults=True):
 
     # The header's value with placeholders, such as `t={timestamp}, {signature}`.
     template: str = ""
-    # The scheme's prefixes and separator when the template was read. It is outdated if they change.
+    # The scheme's prefixes and separator when the template was read. If they change, the template is ignored.
     syntax: str = ""
+    # The timestamp that the vendor sent, as an example of its format.
     timestamp: str = ""
+    # Whether the signature was in uppercase hexadecimal.
     is_uppercase: bool = False
 
 
@@ -47,18 +49,18 @@ class OriginalRequest(Struct, frozen=True, omit_defaults=True):
     headers: Headers = ()
     # Whether some headers were dropped because of the size limits.
     has_omitted_headers: bool = False
-    # The layout of each scheme that verified, by its header. If there are none, a handler gets every scheme.
+    # The layout of each scheme whose signature was valid, by header name. If empty, Relay signs with every scheme.
     layouts: dict[str, Layout] = {}
     body_signatures: tuple[BodySignature, ...] = ()
     # The signatures and digests that Relay cannot compute, and the SHA-256 of the body that they cover.
     opaque_signatures: Headers = msgspec.field(default=(), name="proofs")
     body_sha256: bytes = b""
-    # Whether the secret that signed the request started with `whsec_`.
+    # Whether the secret that signed the request started with `whsec_`, the prefix of Standard Webhooks.
     has_standard_secret: bool = False
     # If the source has a secret for each of several vendor accounts: each one's fingerprint, and whether it signed.
     accounts: tuple[tuple[str, bool], ...] = ()
     is_test: bool = False
-    # The names that arrived in a spelling that Relay would not choose.
+    # The header names that arrived in a different capitalization than Relay would choose.
     spellings: tuple[str, ...] = ()
     # The lowercase names of the headers that were not kept.
     withheld: tuple[str, ...] = ()
@@ -74,7 +76,10 @@ def original_as_headers(original: OriginalRequest | None) -> Headers:
 
 
 def find_original(forwarded: Iterable[tuple[str, str]]) -> OriginalRequest | None:
-    """Return None for an event that came from no vendor, or that a version before 0.5.0 stored."""
+    """Decode the vendor's request from an event's stored headers.
+
+    Return None for an event that came from no vendor, or that a version before 0.5.0 stored.
+    """
     for name, value in forwarded:
         if name == HEADER and value:
             return _decode(value)
@@ -84,11 +89,12 @@ def find_original(forwarded: Iterable[tuple[str, str]]) -> OriginalRequest | Non
 def withheld_headers(forwarded: Headers) -> list[str]:
     """Return the names of the vendor's headers that an event's handlers do not get."""
     original = find_original(forwarded)
-    return sorted(set(original.withheld).difference(dict(forwarded))) if original else []
+    forwarded_names = dict(forwarded).keys()
+    return sorted(set(original.withheld).difference(forwarded_names)) if original else []
 
 
 def without_signatures(forwarded: Iterable[tuple[str, str]]) -> Headers:
-    """Return an event's stored headers without its tokens, or anything that was derived from a vendor's key."""
+    """Return an event's stored headers without the vendor's credentials or anything derived from its secret."""
     stored = tuple(forwarded)
     original = find_original(stored)
     others = tuple((name, value) for name, value in stored if name != HEADER)

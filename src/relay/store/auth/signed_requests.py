@@ -34,8 +34,7 @@ class SignedRequests:
         *,
         seconds: float = REPLAY_RETENTION_SECONDS,
     ) -> dict[SignedRequest, bytes]:
-        """Record each (signed request, fingerprint) pair for `seconds`. Return the first fingerprint stored per
-        request.
+        """Record each (signed request, fingerprint) pair for `seconds`. Return each request's first fingerprint.
 
         `requests` must not contain duplicates. Any existing `idempotency_keys`, given as (tenant, source, key), are
         extended to last at least as long, so that they cannot expire while a replay is possible.
@@ -44,9 +43,9 @@ class SignedRequests:
         """
         # The statement takes one array per column.
         records = [(*request, fingerprint) for request, fingerprint in requests]
-        arguments = [list(column) for column in zip(*records, strict=True)]
+        request_columns = [list(column) for column in zip(*records, strict=True)]
         key_columns = [list(column) for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
         # This write does not need a synchronous commit. It precedes the event in the WAL, so it reaches the disk no
         # later than the event does.
-        rows = await self._database.fetch("claim_signed_requests", *arguments, float(seconds), *key_columns)
+        rows = await self._database.fetch("claim_signed_requests", *request_columns, float(seconds), *key_columns)
         return {SignedRequest(tenant, source, digest): fingerprint for tenant, source, digest, fingerprint in rows}

@@ -20,6 +20,7 @@ from relay.store.encryption.keys import KeyMarker, registered_keys
 from relay.store.encryption.vault import Vault
 
 FIRST = UUID(int=0)
+"""The cursor that precedes every secret's id."""
 
 _RETIRED = "the first key in RELAY_SECRET_KEYS is retired: move the key that replaced it to the front of the list"
 
@@ -97,7 +98,7 @@ class Reencryption:
             unnamed = 0
         newest = counts.pop(self._vault.newest, 0)
         older = sum(counts.pop(key_id, 0) for key_id in self._vault.key_ids)
-        return SecretCounts(newest, older, counts.total(), unnamed)
+        return SecretCounts(newest, older, unreadable=counts.total(), unnamed=unnamed)
 
     async def _identify_keys(self, window: int) -> list[bytes | None]:
         """Identify the encryption key of each secret that was stored without a key fingerprint."""
@@ -135,15 +136,17 @@ class Reencryption:
     async def _write(self, replacements: Sequence[tuple[UUID, bytes, bytes]]) -> int:
         """Store (ID, old ciphertext, new ciphertext) triples, and return how many secrets got a new ciphertext."""
         async with self._database.transaction() as connection:
-            held = await on(connection).fetch("hold_key_marks", [self._vault.newest])
-            if any(row["is_retired"] for row in held):
+            # This lock keeps the newest key from being retired before the commit.
+            markers = await on(connection).fetch("hold_key_marks", [self._vault.newest])
+            if any(marker["is_retired"] for marker in markers):
                 raise KeysRetired(_RETIRED)
             ids, old, new = zip(*replacements, strict=True)
             rows = await on(connection).fetch(
                 "replace_ciphertexts", self._vault.newest, list(ids), list(old), list(new)
             )
         written = {row["id"] for row in rows}
-        return sum(before is not now for secret_id, before, now in replacements if secret_id in written)
+        # A secret that only lacked its key's fingerprint keeps its ciphertext, and does not count.
+        return sum(before is not after for secret_id, before, after in replacements if secret_id in written)
 
     async def retire(self, unreadable: Collection[UUID], lost: Collection[KeyMarker]) -> bool:
         """Atomically retire this process's older encryption keys and the permanently `lost` keys.
@@ -153,23 +156,29 @@ class Reencryption:
         """
         async with self._database.transaction() as connection:
             await on(connection).execute("lock_key_marks")
-            markers = await on(connection).fetch("hold_all_key_marks")
-            if all(marker["key_id"] != self._vault.newest for marker in markers):
+            active_markers = await on(connection).fetch("hold_all_key_marks")
+            if all(marker["key_id"] != self._vault.newest for marker in active_markers):
                 raise KeysRetired(_RETIRED)
             if await self._remaining(connection, unreadable):
                 return False
-            given_up = {marker.ciphertext for marker in lost}
-            for marker in markers:
-                in_vault = marker["key_id"] in self._vault.key_ids
-                if marker["ciphertext"] in given_up or (in_vault and marker["key_id"] != self._vault.newest):
+            # A marker is identified by its ciphertext.
+            lost_ciphertexts = {marker.ciphertext for marker in lost}
+            for marker in active_markers:
+                is_older_key = marker["key_id"] in self._vault.key_ids and marker["key_id"] != self._vault.newest
+                if marker["ciphertext"] in lost_ciphertexts or is_older_key:
                     await on(connection).execute("retire_key_mark", marker["ciphertext"])
                     await on(connection).execute("discard_shared_tokens")
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
-        markers = await registered_keys(self._database, self._vault)
+        is_retired_by_key = await registered_keys(self._database, self._vault)
         return tuple(
-            StoredKey(position, key_id.hex(), key_id in markers, markers.get(key_id, False))
+            StoredKey(
+                position,
+                key_id.hex(),
+                was_used=key_id in is_retired_by_key,
+                is_retired=is_retired_by_key.get(key_id, False),
+            )
             for position, key_id in enumerate(self._vault.key_ids, 1)
         )
 

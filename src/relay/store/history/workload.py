@@ -28,11 +28,12 @@ MAX_ACCEPTED = 2_000
 """The ingest rate is measured over the last `ACCEPTED_SECONDS`, using at most the latest `MAX_ACCEPTED` events."""
 
 ACKED_SECONDS = 60.0
+"""The period over which the acknowledgment rate is measured."""
 
 
 @dataclass(frozen=True, slots=True)
 class WorkloadEndpoint:
-    """An endpoint's name and id, and its tenant."""
+    """An endpoint's name (`consumer`) and id (`endpoint`), and its tenant."""
 
     consumer: str
     endpoint: UUID
@@ -86,10 +87,11 @@ class QueueDepth:
     in_flight: int
     dead: int
     scheduled: int = 0
-    """Counts that 0.4.0 stored lack this field."""
+    """It has a default because the counts that version 0.4.0 stored lack it."""
 
     def __add__(self, other: QueueDepth) -> QueueDepth:
-        return _capped_depth(*map(add, astuple(self), astuple(other)))
+        sums = map(add, astuple(self), astuple(other))
+        return _capped_depth(*sums)
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +122,7 @@ class Workload:
 
 @dataclass(frozen=True, slots=True)
 class BusyTenants:
-    """The tenants that can contribute to each part of a workload."""
+    """The tenants that a measurement must query. Idle tenants can be left out, because they would add nothing."""
 
     backlogged: Sequence[str] = ()
     """The tenants that may have unfinished deliveries, dead letters or an open circuit breaker."""
@@ -133,7 +135,7 @@ class BusyTenants:
 async def read_workload(connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines) -> Workload:
     """Measure a few tenants together."""
     acks = await on(connection).fetch_value("count_recent_acks", tenants)
-    return await read_busy_workload(connection, BusyTenants(tenants, tenants, acks), deadlines)
+    return await read_busy_workload(connection, BusyTenants(backlogged=tenants, senders=tenants, acks=acks), deadlines)
 
 
 async def read_busy_workload(
@@ -141,16 +143,19 @@ async def read_busy_workload(
 ) -> Workload:
     """Measure the busy tenants together. `timeout` applies to each query."""
 
-    async def fetch(statement: str, *arguments: object) -> list[asyncpg.Record]:
+    async def fetch_backlog(statement: str, *arguments: object) -> list[asyncpg.Record]:
         return await on(connection).fetch(statement, busy.backlogged, *arguments, timeout=timeout)
 
     now: datetime = await on(connection).fetch_value("read_transaction_time")
-    since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    [events] = await on(connection).fetch("count_recent_events", busy.senders, since, MAX_ACCEPTED, timeout=timeout)
-    [depth] = await fetch("tenant_queue_depth", MAX_COUNTED)
-    [queues] = await fetch("endpoint_queue_summary", MAX_CONSUMERS)
-    letters = await fetch("count_new_dead_letters")
-    oldest = await fetch("oldest_open", deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds)
+    first_id = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
+    [events] = await on(connection).fetch("count_recent_events", busy.senders, first_id, MAX_ACCEPTED, timeout=timeout)
+    [depth] = await fetch_backlog("tenant_queue_depth", MAX_COUNTED)
+    [queues] = await fetch_backlog("endpoint_queue_summary", MAX_CONSUMERS)
+    letters = await fetch_backlog("count_new_dead_letters")
+    # An endpoint's retry window may be the default one or that of the `PATIENT` retry preset.
+    oldest = await fetch_backlog(
+        "oldest_open", deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
+    )
     return Workload(
         at=now,
         oldest_open=OpenReceipt(*oldest[0]) if oldest else None,
@@ -167,14 +172,16 @@ def _capped_depth(*counts: int) -> QueueDepth:
 
 
 def _queue_summary(row: asyncpg.Record) -> EndpointQueueSummary:
-    lists = msgspec.json.decode(row["lists"], type=dict[str, BlockedEndpoints])
-    breakers = lists.pop("open_breakers", _NONE_BLOCKED)
-    return EndpointQueueSummary(row["late"], lists, breakers.total, breakers.first, row["failing"])
+    # The query returns the open circuit breakers as if they were one more reason.
+    by_reason = msgspec.json.decode(row["lists"], type=dict[str, BlockedEndpoints])
+    breakers = by_reason.pop("open_breakers", _NONE_BLOCKED)
+    return EndpointQueueSummary(row["late"], by_reason, breakers.total, breakers.first, row["failing"])
 
 
 def _accepted_per_second(row: asyncpg.Record, now: datetime) -> float:
     if row["events"] < MAX_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS
     # The count stopped at its limit, so divide by the time since the oldest event that it includes.
-    # Ids use the gateways' clocks, which may be ahead of the database's.
-    return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)
+    elapsed_seconds = now.timestamp() - ids.unix_ms(row["first"]) / 1000
+    # That time can be negative, because ids use the gateways' clocks, which may be ahead of the database's.
+    return float(row["events"]) / max(elapsed_seconds, 0.1)

@@ -3,6 +3,8 @@
 Each kind has its own table, with a key and the columns `tenant`, `next_step_at`, `failures` and `last_error`. The
 statements that all kinds share are written once, between the lines `-- for each job` and `-- end`. Loading repeats such
 a block for each kind, and fills in fields such as `{job.table}`. The table's alias is `j`.
+
+A job runs in short steps. Tenants take turns: each step goes to the next tenant's job that has waited longest.
 """
 
 from __future__ import annotations
@@ -15,20 +17,21 @@ from relay.domain.telemetry.events import Loop
 
 @dataclass(frozen=True, slots=True)
 class JobTable:
-    """How a table keeps the jobs that users start, read and cancel.
+    """The pieces of SQL for a kind's history: the stored jobs that users start, read and cancel.
 
-    It needs the columns `id` and `status`, those that the fields below use, and an index named `TABLE_running`.
+    The table needs the columns `id` and `status`, any that the fields below use, and an index named `TABLE_running`.
     """
 
     index: str
     """The index on `owner` and `age`."""
     owner: str = "tenant"
-    """The column whose jobs are limited and pruned together."""
+    """The column that identifies a job's owner. Each owner's jobs are limited and pruned separately."""
     age: str = "created_at"
     """The column that orders an owner's jobs from oldest to newest."""
     prunable: str = "true"
     """A further condition for deleting a finished job."""
     on_cancel: str = "status = 'canceled', finished_at = now()"
+    """The assignments that cancel a job."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,20 +44,24 @@ class JobKind:
     """The background loop that takes its steps: `ERASER` if it erases data, and otherwise `REPLAYER`."""
     table: str
     index: str
-    """The index of unfinished jobs."""
+    """The index of unfinished jobs, for the `-- index:` line of a statement. Alternatives are joined by `or`."""
     order: str = "j.next_step_at"
     """The columns of `index`."""
     unfinished: str = "j.status = 'running'"
     turn: str = "j.tenant || ''"
-    """The job's tenant. The concatenation keeps the planner off indexes of tenants that include finished jobs."""
+    """The job's tenant, by which jobs take turns.
+
+    The `|| ''` stops the planner from choosing an index on `tenant` that includes finished jobs.
+    """
     key: str = "id"
     due: str = "next_step_at"
     """The column that holds the time of the next step."""
     columns: str = "j.*"
     """The columns that a step receives. They include the key, `tenant` and `failures`."""
     on_failure: str = ""
-    """Further assignments when the job backs off for $4 seconds."""
+    """Extra assignments, each after a comma, for when a step fails. `$4` is the seconds until the next step."""
     history: JobTable | None = None
+    """Set only if users start, read and cancel these jobs through the shared statements."""
 
     def statement(self, name: str) -> str:
         """Return the name of this kind's copy of a shared statement."""
@@ -66,8 +73,9 @@ REPLAYS = JobKind(
     Loop.REPLAYER,
     "replays",
     index="replays_unfinished",
+    # A replay that has ended still takes steps until its list of events is deleted, which clears `listed`.
     unfinished="j.status = 'running' or j.listed is not null",
-    # See advance_replay.
+    # The `due_at` column remains only for version 0.6.0. Remove this with it in 0.8.0.
     on_failure=", due_at = greatest(j.due_at, now() + 2 * $4 * interval '1 second')",
     history=JobTable("replays_of_endpoint", owner="endpoint_id", age="id"),
 )
@@ -140,4 +148,9 @@ _BLOCK = re.compile(r"^ *-- for each (job.*?)\n(.*?)^ *-- end\n", re.MULTILINE |
 
 def repeat_for_jobs(sql: str) -> str:
     """Replace each `-- for each job` block with a copy for each kind that it selects."""
-    return _BLOCK.sub(lambda block: "".join(block[2].format(job=kind) for kind in _GROUPS[block[1]]), sql)
+    return _BLOCK.sub(_repeat_block, sql)
+
+
+def _repeat_block(block: re.Match[str]) -> str:
+    group, template = block.groups()
+    return "".join(template.format(job=kind) for kind in _GROUPS[group])

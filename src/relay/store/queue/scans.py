@@ -27,7 +27,10 @@ SCAN_SIZE = 512
 
 @dataclass(frozen=True, slots=True)
 class Ownership:
-    """The holders of some endpoints. If there are any, `has_several_tenants` describes the whole installation."""
+    """The holders of some endpoints.
+
+    `has_several_tenants` describes the whole installation. It is meaningful only if `holders` is not empty.
+    """
 
     holders: Mapping[UUID, CapacityHolder] = field(default_factory=dict)
     has_several_tenants: bool = True
@@ -99,9 +102,9 @@ async def scan_page(
     await _rewind(connection, rows)
     claimable = [row for row in rows if row["seconds"] is not None]
     return ScanPage(
-        {row["endpoint_id"]: row["seconds"] for row in claimable},
-        rows[-1]["endpoint_id"] if len(rows) == SCAN_SIZE else FIRST_ENDPOINT,
-        _ownership([row for row in claimable if row["seconds"] <= 0]),
+        due_in={row["endpoint_id"]: row["seconds"] for row in claimable},
+        resume_after=rows[-1]["endpoint_id"] if len(rows) == SCAN_SIZE else FIRST_ENDPOINT,
+        ownership=_ownership([row for row in claimable if row["seconds"] <= 0]),
     )
 
 

@@ -31,6 +31,7 @@ from relay.store.encryption.vault import Vault
 from relay.store.sources.source_rows import SourceRow, readable_secret
 
 _CLOCK_SKEW = timedelta(seconds=2)
+"""How far the clock of the gateway that generated an event's ID may be behind."""
 
 _NONCE = bytes(12)
 """A constant nonce is safe, because each key encrypts one request. Its repeats get random nonces."""
@@ -46,9 +47,10 @@ class RejectionPosition(NamedTuple):
 START = RejectionPosition(ids.EPOCH, UUID(int=0))
 
 Results = Sequence[Retried | str]
-"""For each event among a request's copies, what became of it, or the cause for which it is still rejected."""
+"""One result for each event among a request's copies. A plain string is the reason why it is still rejected."""
 
 Verify = Callable[[Sequence[RequestCopy]], Awaitable[Results]]
+"""Verifies a rejection's copies again, and stores the events that pass."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +70,7 @@ class RejectionStore:
         self._vault = vault
 
     async def find_accepted(self, tenant: str, source_id: UUID, since: datetime, digests: list[bytes]) -> set[bytes]:
-        """Return the SHA-256 digests that belong to a source's recent events, or to its last duplicate."""
+        """Return those SHA-256 `digests` that match the body of a source's recent event, or of its last duplicate."""
         first = ids.first_at(since - _CLOCK_SKEW)
         return {row[0] for row in await self._database.fetch("find_accepted_bodies", tenant, source_id, first, digests)}
 
@@ -76,15 +78,18 @@ class RejectionStore:
         """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
         kept = set()
         disk = self._database.disk
-        space = UNGUARDED if disk is None else disk.writing(sum(rejection.request.size for rejection in rejections))
-        async with space, self._database.transaction() as connection:
+        total_bytes = sum(rejection.request.size for rejection in rejections)
+        disk_guard = UNGUARDED if disk is None else disk.writing(total_bytes)
+        async with disk_guard, self._database.transaction() as connection:
             await on(connection).execute("lock_rejections", source_id)
-            ((count, size, stored),) = await on(connection).fetch("measure_rejections", source_id)
-            usage, fingerprints = Usage(count, size), set(stored)
+            [(count, size, stored_fingerprints)] = await on(connection).fetch("measure_rejections", source_id)
+            usage, fingerprints = Usage(count, size), set(stored_fingerprints)
             for rejection in rejections:
-                is_known = rejection.fingerprint in fingerprints
-                if is_known and (grown := await self._repeat(connection, tenant, source_id, rejection, usage)):
-                    usage = grown
+                usage_with_repeat = None
+                if rejection.fingerprint in fingerprints:
+                    usage_with_repeat = await self._store_repeat(connection, tenant, source_id, rejection, usage)
+                if usage_with_repeat is not None:
+                    usage = usage_with_repeat
                 elif usage.admits(rejection.cause, rejection.request.size):
                     usage = usage.plus(await self._insert(connection, tenant, source_id, rejection))
                     fingerprints.add(rejection.fingerprint)
@@ -113,10 +118,13 @@ class RejectionStore:
         )
         return len(request)
 
-    async def _repeat(
+    async def _store_repeat(
         self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection, usage: Usage
     ) -> Usage | None:
-        """Add a request to the rejection that it repeats. Return the new usage, or None if none can take it."""
+        """Add a request to the rejection that it repeats. Return the source's new usage.
+
+        Return None if that rejection is missing or unreadable, or if the repeat does not fit.
+        """
         row = await on(connection).fetch_one(
             "find_repeated_rejection", source_id, new.fingerprint, tenant, new.subject_digest
         )
@@ -129,7 +137,7 @@ class RejectionStore:
         if not usage.admits(new.cause, growth, is_repeat=True):
             return None
         cause = shown_cause([new.cause.value, row["cause"]])
-        encrypted = _encrypt_repeats(cipher, repeats, new.id) if growth else None
+        encrypted = _encrypt_repeats(cipher, repeats, new.id) if growth else None  # None keeps the stored repeats.
         await on(connection).execute("repeat_rejection", row["id"], new.received_at, cause, encrypted)
         return usage.plus(growth, is_repeat=True)
 
@@ -190,9 +198,8 @@ def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[RequestCopy], newest: UUI
 def _decrypt_repeats(cipher: AESGCM, stored: bytes | None) -> list[RequestCopy]:
     if stored is None:
         return []
-    return msgspec.msgpack.decode(
-        cipher.decrypt(stored[: len(_NONCE)], stored[len(_NONCE) :], None), type=list[RequestCopy]
-    )
+    nonce, ciphertext = stored[: len(_NONCE)], stored[len(_NONCE) :]
+    return msgspec.msgpack.decode(cipher.decrypt(nonce, ciphertext, None), type=list[RequestCopy])
 
 
 async def _audit(
