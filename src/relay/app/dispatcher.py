@@ -94,13 +94,19 @@ later batches wait too.
 QUERY_TIMEOUT_SECONDS = 10.0
 """The timeout for the dispatcher's routine queries. Without it, a dead connection could stall deliveries."""
 
-_LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
-"""The number of database connections reserved for wake-up notifications, claims, housekeeping, retention and publishing
-to the broker. The remaining connections record attempt results, release ordered deliveries and read endpoints.
-"""
+# The database connections that are reserved for one purpose each. The remaining connections record attempt results,
+# release ordered deliveries and read endpoints.
+_WAKEUP_CONNECTIONS = 1
+_CLAIM_CONNECTIONS = 1
+_HOUSEKEEPING_CONNECTIONS = 2
+_RETENTION_CONNECTIONS = 1
+_BROKER_CONNECTIONS = 1
 
 ROLLUP_TIMEOUT_SECONDS = 900.0
-"""The timeout for rolling up two days of dead-letter counts. Retention shares the connection, with a shorter one."""
+"""The timeout for rolling up two days of dead-letter counts.
+
+Retention uses the same connection, but sets a shorter timeout for its own queries.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +120,10 @@ class _Pools:
 
 
 async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher], None] = lambda _: None) -> None:
-    """Dispatch until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable."""
+    """Dispatch until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable.
+
+    `on_created` receives the dispatcher before it starts.
+    """
     installation = find_installation(work.settings)
     runtime = system_runtime()
     async with _pools(installation, work.settings) as pools:
@@ -158,9 +167,9 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
 async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
     """Apply changed settings at startup.
 
-    If circuit breakers are now disabled, close the open ones. Store the default retry and timeout options in the
-    handlers that earlier releases created. Warn about endpoints whose request timeout is longer than RELAY_LEASE_SECS
-    allows.
+    - If circuit breakers are now disabled, close the open ones.
+    - Store the default retry and timeout options in the handlers that earlier releases created.
+    - Warn about endpoints whose request timeout is longer than RELAY_LEASE_SECS allows.
     """
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
     await HandlerStore(pools.records).upgrade(_handler_defaults(settings))
@@ -226,9 +235,9 @@ def _dispatcher(
         platforms=platform_settings(settings),
         traces=settings.otlp_endpoint is not None,
     )
-    process = ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
+    process_id = ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
     return Dispatcher(
-        process=process,
+        process=process_id,
         stores=DispatcherStores(
             queue=Queue(pools.claims, pools.records, queue_limits(settings)),
             health=HealthStore(pools.housekeeping),
@@ -237,7 +246,7 @@ def _dispatcher(
             records=pools.records,
             housekeeping=pools.housekeeping,
             retention=pools.retention,
-            fleet=_broker_dependencies(settings, pools, str(process), emit),
+            fleet=_broker_dependencies(settings, pools, str(process_id), emit),
         ),
         endpoint_cache=EndpointCache(destinations, build_request),
         make_sender=partial(_sender, settings, runtime),
@@ -250,13 +259,13 @@ def _dispatcher(
 
 
 def _broker_dependencies(
-    settings: Settings, pools: _Pools, consumer: str, emit: Broadcast
+    settings: Settings, pools: _Pools, process_id: str, emit: Broadcast
 ) -> BrokerDependencies | None:
     address = broker_address(settings)
     if address is None or pools.announcing is None:
         return None
     return BrokerDependencies(
-        broker.RedisStreams(address, consumer=consumer, emit=emit),
+        broker.RedisStreams(address, consumer=process_id, emit=emit),
         PublisherElection(pools.announcing, queue_limits(settings)),
     )
 
@@ -331,23 +340,26 @@ def log_request_bug(requester: Requester, detail: str, bug: BaseException) -> No
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
     """Open the worker's database pools. Their sizes add up to `RELAY_DATABASE_POOL`."""
-    remaining = settings.database_pool - _LISTENING - _CLAIMING - _HOUSEKEEPING - _RETAINING
+    reserved = _WAKEUP_CONNECTIONS + _CLAIM_CONNECTIONS + _HOUSEKEEPING_CONNECTIONS + _RETENTION_CONNECTIONS
+    remaining = settings.database_pool - reserved
     if settings.broker_url is not None:
-        remaining -= _ANNOUNCING
+        remaining -= _BROKER_CONNECTIONS
     async with (
         AsyncExitStack() as stack,
         installation.database(
-            f"{NAME} claims", _CLAIMING, commits=CommitMode.LAZY, timeout=QUERY_TIMEOUT_SECONDS
+            f"{NAME} claims", _CLAIM_CONNECTIONS, commits=CommitMode.LAZY, timeout=QUERY_TIMEOUT_SECONDS
         ) as claims,
         installation.database(f"{NAME} records", remaining, timeout=QUERY_TIMEOUT_SECONDS) as records,
         # One housekeeping connection holds the lock that selects which dispatcher reports queue metrics.
-        installation.database(f"{NAME} housekeeping", _HOUSEKEEPING, timeout=QUERY_TIMEOUT_SECONDS) as housekeeping,
-        installation.database(f"{NAME} retention", _RETAINING, timeout=ROLLUP_TIMEOUT_SECONDS) as retention,
+        installation.database(
+            f"{NAME} housekeeping", _HOUSEKEEPING_CONNECTIONS, timeout=QUERY_TIMEOUT_SECONDS
+        ) as housekeeping,
+        installation.database(f"{NAME} retention", _RETENTION_CONNECTIONS, timeout=ROLLUP_TIMEOUT_SECONDS) as retention,
     ):
         announcing = None
         if settings.broker_url is not None:
             announcing = await stack.enter_async_context(
-                installation.database(f"{NAME} announcing", _ANNOUNCING, timeout=QUERY_TIMEOUT_SECONDS)
+                installation.database(f"{NAME} announcing", _BROKER_CONNECTIONS, timeout=QUERY_TIMEOUT_SECONDS)
             )
         yield _Pools(claims, records, housekeeping, retention, announcing)
 

@@ -1,7 +1,11 @@
 """Assemble, start and stop one dispatcher process.
 
 The claimer leases due deliveries, the executor sends them, and the recorder writes their outcomes. The sequencer makes
-each ordering key's next delivery due. A "scan" searches the whole queue for deliveries that no gateway reported.
+each ordering key's next delivery due. A gateway "announces" the endpoints that have new deliveries. A "scan" searches
+the whole queue for deliveries that no gateway announced.
+
+With a broker (Redis), one dispatcher is elected as the publisher and writes due deliveries to it. Every dispatcher's
+broker consumer reads them from there and passes them to its claimer.
 
 The dispatcher tries to release all its leases before `run` returns.
 """
@@ -86,8 +90,8 @@ class Dispatcher:
         self._emit = emit
         # A scan request also wakes the claimer, and whatever wakes the claimer also wakes the broker's publisher.
         self._publisher_wakeup = Wakeup(runtime.monotonic)
-        self._wakeup = Wakeup(runtime.monotonic, forward_to=self._publisher_wakeup)
-        self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._wakeup)
+        self._claimer_wakeup = Wakeup(runtime.monotonic, forward_to=self._publisher_wakeup)
+        self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._claimer_wakeup)
         self._in_flight = InFlightDeliveries(
             limit=config.concurrency,
             budget_bytes=max(config.payload_budget_bytes, buffer_limit(MIN_BUDGET_PAYLOADS * config.max_payload_bytes)),
@@ -119,14 +123,14 @@ class Dispatcher:
         self._executor.sender = self._sender
         self._transformer = self._build_transformer(dialer.policy)
         self._claimer = self._build_claimer(endpoint_cache)
-        self._mode = BrokerMode(
-            wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
+        self._broker_mode = BrokerMode(
+            wakeup=self._claimer_wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
         )
         self._broker_loops = None if stores.fleet is None else self._build_broker_loops(stores.fleet)
         self._background = self._background_loops(process)
-        self._idle = asyncio.Event()
-        # How many deliveries had been admitted at the last call of `_has_claimed`.
-        self._claimed = 0
+        self._sends_finished = asyncio.Event()
+        # How many deliveries this process had claimed at the last call of `_has_claimed`.
+        self._claimed_count = 0
 
     def add_loop(self, loop: MaintenanceLoop) -> None:
         """Add a maintenance loop that needs more than the dispatcher's stores. Call this before `run`."""
@@ -190,7 +194,7 @@ class Dispatcher:
             egress=egress,
             max_payload_bytes=self._config.max_payload_bytes,
             runtime=self._runtime,
-            on_settled=partial(self._on_results, ()),
+            on_settled=partial(self._on_results, ()),  # No send has finished, but a slot may be free.
             notify_due=lambda endpoints: self._claimer.notify_due(endpoints),  # noqa: PLW0108 - built later
         )
 
@@ -216,7 +220,7 @@ class Dispatcher:
             admission=admission,
             in_flight=self._in_flight,
             recorder=self._recorder,
-            wakeup=self._wakeup,
+            wakeup=self._claimer_wakeup,
             scan_requests=self._scan_requests,
             on_empty_turn=self._sequencer.notify,
             config=self._config.claim,
@@ -226,15 +230,15 @@ class Dispatcher:
 
     def broker_error(self) -> str | None:
         """Return why the broker is not in use, or None if it is in use or not configured."""
-        if self._broker_loops is None or self._mode.is_active:
+        if self._broker_loops is None or self._broker_mode.is_active:
             return None
-        return self._mode.unavailable_reason or "the broker has not responded yet"
+        return self._broker_mode.unavailable_reason or "the broker has not responded yet"
 
     def _on_results(self, results: Sequence[CompletedSend]) -> None:
         self._executor.on_results(results)
         self._on_capacity_freed()
         if not self._in_flight.sending:
-            self._idle.set()
+            self._sends_finished.set()
 
     async def _listen(self) -> None:
         # With a broker, any dispatcher may be the publisher, which needs every wake-up.
@@ -245,9 +249,9 @@ class Dispatcher:
 
     def _has_claimed(self) -> bool:
         """Return whether this process has claimed a delivery since the previous call."""
-        before = self._claimed
-        self._claimed = self._in_flight.finished_count + self._in_flight.sending
-        return self._claimed > before
+        before = self._claimed_count
+        self._claimed_count = self._in_flight.finished_count + self._in_flight.sending
+        return self._claimed_count > before
 
     def _on_recorded(self) -> None:
         # Unwritten outcomes count against the claimer's capacity.
@@ -255,14 +259,17 @@ class Dispatcher:
         self._notify_sequencer()
 
     def _notify_sequencer(self, *, is_scan: bool = False) -> None:
-        # While no endpoint is known to be ordered, the claimer notifies the sequencer if an announced endpoint has
-        # nothing due. After a scan request or with a broker, no such claim runs, so notify the sequencer here.
+        """Wake the sequencer if it may have work.
+
+        `is_used` is false until the sequencer has seen an ordered endpoint. Until then, the claimer normally wakes it,
+        when an announced endpoint has nothing due. No such claim runs after a scan request or with a broker.
+        """
         if self._sequencer.is_used or is_scan or self._broker_loops is not None:
             self._sequencer.notify()
 
     def _on_capacity_freed(self) -> None:
         # The broker's publisher needs this signal even if the claimer does not.
-        wakeup = self._publisher_wakeup if self._claimer.is_idle else self._wakeup
+        wakeup = self._publisher_wakeup if self._claimer.is_idle else self._claimer_wakeup
         wakeup.notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
@@ -271,8 +278,12 @@ class Dispatcher:
         self._on_listener_alive()
 
     def _notify_due(self, endpoints: Sequence[UUID]) -> None:
-        # While the broker is in use, announced endpoints would pile up in the claimer and delay its fallback poll.
-        if endpoints and not self._mode.is_active:
+        """Pass endpoints with due deliveries to the claimer. Without any endpoints, request a scan.
+
+        Request a scan while the broker is in use too. Endpoints would pile up in the claimer and delay its fallback
+        poll.
+        """
+        if endpoints and not self._broker_mode.is_active:
             self._claimer.notify_due(endpoints)
         else:
             self._scan_requests.notify()
@@ -293,7 +304,10 @@ class Dispatcher:
         }
 
     async def _claim_after_expiry(self, claim: LoopBody) -> None:
-        """Run the claim loop. Claims do not check `max_age_seconds`, so a new process lets the expirer go first."""
+        """Wait briefly for maintenance to expire deliveries that are too old, then run the claim loop.
+
+        Claims do not check an endpoint's `max_age_seconds`, so a new process could otherwise send such deliveries.
+        """
         await _wait_up_to(self._config.expiry_wait_seconds, self._maintenance.expiry_caught_up.wait())
         await claim()
 
@@ -312,26 +326,26 @@ class Dispatcher:
 
     async def _wait_for_sends(self) -> None:
         while self._in_flight.sending:
-            self._idle.clear()
-            await self._idle.wait()
+            self._sends_finished.clear()
+            await self._sends_finished.wait()
 
-    def _build_broker_loops(self, fleet: BrokerDependencies) -> _BrokerLoops:
+    def _build_broker_loops(self, deps: BrokerDependencies) -> _BrokerLoops:
         consumer = BrokerConsumer(
-            broker=fleet.broker,
+            broker=deps.broker,
             claimer=self._claimer,
             in_flight=self._in_flight,
-            mode=self._mode,
-            wakeup=self._wakeup,
+            mode=self._broker_mode,
+            wakeup=self._claimer_wakeup,
             silence_seconds=self._config.sweep_seconds,
             tuning=self._config.consumer,
             runtime=self._runtime,
             emit=self._emit,
         )
         publisher = BrokerPublisher(
-            store=fleet.election,
-            broker=fleet.broker,
+            store=deps.election,
+            broker=deps.broker,
             mark_blocked=self._claimer.mark_blocked,
-            mode=self._mode,
+            mode=self._broker_mode,
             wakeup=self._publisher_wakeup,
             config=PublisherConfig(self._config.claim.poll_seconds, self._config.sweep_seconds),
             runtime=self._runtime,

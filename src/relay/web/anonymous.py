@@ -4,7 +4,7 @@ Refusing new connections at a limit would let stalled ones lock real senders out
 the oldest connection of the group that holds the most is shed (closed). A flood therefore displaces only its own kind.
 Each connection's `ConnectionMemoryAccount` counts its memory and chooses its group. The groups are:
 
-- the requests to one organization's vendor sources, divided in the same way by tenant and then by source;
+- the requests to one organization's vendor sources, within which the largest tenant's largest source is shed first;
 - known connections, which authenticated an earlier request, such as a proxy's;
 - other connections that hold little memory, as every new one does;
 - the rest.
@@ -32,6 +32,7 @@ ACCOUNT = "relay.account"
 """The key of the `ConnectionMemoryAccount` in an ASGI scope."""
 
 SMALL_BYTES = 32 * 1024
+"""The most memory that a connection can hold and still count as small."""
 
 _TLS_BUFFER_BYTES = 256 * 1024
 """The size up to which each of a TLS connection's two buffers grows with its traffic. They never shrink."""
@@ -48,8 +49,8 @@ logger = logging.getLogger(__name__)
 class AnonymousLimits:
     """How many anonymous connections one worker keeps, and how many bytes of requests and responses they may hold.
 
-    `has_valid_key` recognizes a sender before the application runs. Without it, a burst of large authenticated requests
-    that is read in one pass of the event loop would exceed the limit.
+    `has_valid_key` checks a request's headers for an API key before the application runs. The server can read many
+    large requests in one pass of the event loop. Without this check, they would exceed the limit despite their keys.
     """
 
     connections: int = 4096
@@ -80,7 +81,7 @@ class AnonymousConnections:
 
     def update(self, account: ConnectionMemoryAccount, name: Owner, size: int) -> None:
         """Record a connection's group and memory, and shed connections until the rest are within the limits."""
-        if self._group_names.get(account, name) != name:
+        if self._group_names.get(account, name) != name:  # It is moving from another group.
             self.remove(account)
         self._group_names[account] = name
         group = self._groups.get(name) or self._groups.setdefault(name, _Group())
@@ -107,7 +108,10 @@ class AnonymousConnections:
         self._shed_down_to(len(self._group_names) // 2)
 
     def take_turn(self, callback: Callable[[], None]) -> None:
-        """Run one callback per pass of the event loop. A long pass would delay every sender, and new ones most."""
+        """Queue a callback. One queued callback runs in each pass of the event loop.
+
+        Running them together would make a long pass, which delays every sender, and new ones most.
+        """
         if not self._turns:
             asyncio.get_running_loop().call_soon(self._next_turn)
         self._turns.append(callback)
@@ -125,7 +129,7 @@ class AnonymousConnections:
     def _shed_oldest(self, name: Owner) -> None:
         group = self._groups[name]
         account = next(iter(group.sizes))
-        on_shed = account.on_shed
+        on_shed = account.on_shed  # `close` resets it.
         self._shed_memory += group.sizes[account]
         account.close()
         on_shed()
@@ -133,7 +137,8 @@ class AnonymousConnections:
             asyncio.get_running_loop().call_later(REPORT_SECONDS, self._report)
         self._unreported += 1
         if self._shed_memory > self._limits.memory // 8:
-            # TLS buffers are freed in a later pass of the event loop, and this pass could fill thousands more.
+            # Make the other connections stop reading for a moment. The shed ones' TLS buffers are freed only in a later
+            # pass of the event loop, and this pass could fill thousands more.
             self._shed_memory = 0
             for remaining in self._group_names:
                 remaining.on_overflow()
@@ -155,7 +160,7 @@ class ConnectionMemoryAccount:
         self.on_shed = on_shed
         self.on_overflow: Callable[[], None] = _ignore
         self.headers: RawHeaders | None = None
-        self.is_anonymous = True
+        self.is_anonymous = True  # Whether the current request has yet to authenticate.
         self.is_closed = False
         self._connections = connections
         self._is_tls = is_tls
@@ -167,13 +172,16 @@ class ConnectionMemoryAccount:
         self._update()
 
     def add(self, size: int) -> None:
-        """Count bytes that were received or sent. This can shed any anonymous connection, including this one."""
+        """Count bytes that were received or sent. This can shed any anonymous connection, including this one.
+
+        `add(0)` reports a change of group or size that the caller has already made.
+        """
         if not self.is_anonymous:
             return
         self._size += size
         if self._is_known and self._size <= SMALL_BYTES:
             return
-        headers, self.headers = self.headers, None
+        headers, self.headers = self.headers, None  # Check each request for a key only once.
         if headers is not None and self._connections.has_valid_key(headers):
             self.authenticate()
         else:
@@ -181,7 +189,8 @@ class ConnectionMemoryAccount:
 
     def release(self, size: int) -> None:
         """Stop counting received bytes that have left memory. The buffers that they passed through still count."""
-        self._size = max(self._size - size, min(self._size, _TLS_BUFFER_BYTES))
+        buffer_bytes = min(self._size, _TLS_BUFFER_BYTES)
+        self._size = max(self._size - size, buffer_bytes)
         self.add(0)
 
     def assign(self, source: Owner) -> None:
@@ -211,14 +220,17 @@ class ConnectionMemoryAccount:
         self.add(0)
 
     def take_turn(self, callback: Callable[[], None]) -> None:
-        """Schedule work on data that has already arrived. Connections that never authenticated share one turn."""
+        """Schedule work on data that has already arrived. Connections that never authenticated share one queue."""
         if self._is_known:
             asyncio.get_running_loop().call_soon(callback)
         else:
             self._connections.take_turn(callback)
 
     def begin_closing(self) -> None:
-        """Count a closing TLS connection's buffers as full. It reads unseen data until the client closes too."""
+        """Count a closing TLS connection's buffers as full.
+
+        The TLS layer keeps reading until the client closes too, and does not report that data.
+        """
         if self._is_tls and not self._is_known:
             self.add(_TLS_BUFFER_BYTES)
 

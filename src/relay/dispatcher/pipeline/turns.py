@@ -6,6 +6,9 @@ in arrival order.
 
 The lines whose holders have the fewest slots go first, and ties go to the one that has waited longest. A line whose
 holder has no "headroom" left in its share keeps its place and costs no query.
+
+A claim "visits" an endpoint when it looks for that endpoint's due deliveries. The `endpoint_queues` module sets each
+endpoint's own concurrency limit.
 """
 
 from __future__ import annotations
@@ -55,7 +58,7 @@ class ClaimTurns:
     def __init__(self, in_flight: InFlightDeliveries) -> None:
         self._queues = in_flight.queues
         self._slots = in_flight.slots
-        self._bytes = in_flight.payloads.shares
+        self._memory = in_flight.payloads.shares
         # Lines are grouped by standing and by whether their payloads are large. A whole group can then be skipped when
         # it has no free slots or memory.
         self._lines: dict[tuple[EndpointStanding, bool], OrderedDict[EndpointProfile, _Line]] = {
@@ -73,7 +76,7 @@ class ClaimTurns:
         return endpoint in self._line_of
 
     def has_line(self, profile: EndpointProfile) -> bool:
-        return profile in self._lines_like(profile)
+        return profile in self._group_of(profile)
 
     def can_take(self, now: float) -> bool:
         return bool(self._line_of) and next(self._eligible(1, now), None) is not None
@@ -84,7 +87,7 @@ class ClaimTurns:
             if line.profile == profile:
                 return
             self._remove(endpoint)
-        lines = self._lines_like(profile)
+        lines = self._group_of(profile)
         if (line := lines.get(profile)) is None:
             line = lines[profile] = _Line(profile, next(self._tickets))
         line.endpoints[endpoint] = None
@@ -97,31 +100,37 @@ class ClaimTurns:
         if not self._line_of:
             return plan
         batch = min(batch, self._slots.free())
-        visits, bytes_left = min(visits, batch), CLAIM_BYTES
+        visits = min(visits, batch)
+        bytes_left = CLAIM_BYTES
         lines = list(self._eligible(visits, now))
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
         del lines[visits:]
-        turn = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
+        max_per_line = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
         planned: list[tuple[EndpointProfile, int]] = []
         for index, line in enumerate(lines):
             profile, lines_left = line.profile, len(lines) - index
-            share = min(self._headroom(profile, now), _divide_up(batch, lines_left), turn)
+            share = min(self._headroom(profile, now), _divide_up(batch, lines_left), max_per_line)
             if profile.payload_bytes:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
             if share > 0:
                 line_visits = (visits - len(plan.max_deliveries)) // lines_left
                 taken = self._take_from(line, plan, line_visits, share, now)
-                batch, bytes_left = batch - taken, bytes_left - taken * profile.payload_bytes
+                batch -= taken
+                bytes_left -= taken * profile.payload_bytes
                 # Later lines must see these slots as taken, although the claim may find fewer deliveries.
                 self._charge(profile, taken)
                 planned.append((profile, taken))
+        # Undo the charges, which were only for planning.
         for profile, taken in planned:
             self._charge(profile, -taken)
         return plan
 
     def pop_delayed(self, before: float, limit: int) -> list[UUID]:
-        """Return endpoints that have waited since `before` although they are below their own limit, once per wait."""
+        """Return up to `limit` endpoints that began to wait by the time `before`. Each wait is reported only once.
+
+        An endpoint that is at its own concurrency limit is left out, because it could not have sent more anyway.
+        """
         delayed = [endpoint for endpoint, since in islice(self._unreported.items(), limit) if since <= before]
         for endpoint in delayed:
             del self._unreported[endpoint]
@@ -133,9 +142,9 @@ class ClaimTurns:
         Lines whose holders have no slots go first in a claim, so the search of a group stops after `enough` of those.
         """
         for (standing, is_large), lines in self._lines.items():
-            if not lines or not self._slots.free(standing) or (is_large and not self._bytes.free(standing)):
+            if not lines or not self._slots.free(standing) or (is_large and not self._memory.free(standing)):
                 continue
-            # More lines than a group has slots would only take the visits of other groups.
+            # Yield no more such lines than the group has free slots. Extra ones would waste other groups' visits.
             wanted = min(enough, self._slots.free(standing))
             for profile, line in lines.items():
                 if not self._slots.held(profile.holder):
@@ -147,30 +156,36 @@ class ClaimTurns:
                     yield line
 
     def _take_from(self, line: _Line, plan: ClaimPlan, visits: int, share: int, now: float) -> int:
-        """Divide `share` between the line's first endpoints, and return how much of it they can use."""
+        """Divide `share` deliveries between the line's first endpoints, and add those endpoints to the plan.
+
+        The line goes to the back of its group. Return how many of the deliveries the endpoints can take.
+        """
         profile, left = line.profile, share
         line.ticket = next(self._tickets)
-        self._lines_like(profile).move_to_end(profile)
+        self._group_of(profile).move_to_end(profile)
         endpoints = list(islice(line.endpoints, min(visits, share)))
         headroom = self._slot_headroom(profile.holder, now)
         has_spare_slots = self._slots.held(profile.holder) + len(endpoints) < headroom
-        responds = profile.holder.standing in (EndpointStanding.RESPONSIVE, EndpointStanding.SLOW)
+        is_responding = profile.holder.standing in (EndpointStanding.RESPONSIVE, EndpointStanding.SLOW)
         for index, endpoint in enumerate(endpoints):
             self._remove(endpoint)
             current = self._queues.directory.get(endpoint) or profile
-            self._queues.directory.put(endpoint, current)
+            self._queues.directory.put(endpoint, current)  # This keeps the cached profile from expiring.
             if current != profile:  # The endpoint now belongs in another line.
                 self.add(endpoint, current, now)
                 continue
             if has_spare_slots:
+                # Allow one more request if the endpoint's current ones are all hanging.
                 self._queues.lend_slot(endpoint, now)
-            most = _divide_up(left, len(endpoints) - index)
-            # An endpoint with "credit" may exceed its concurrency limit, if that leaves a margin for the others.
-            spare = headroom - (share - left) - self._queues.credit_margin
-            on_credit = min(most, spare, self._queues.credit(endpoint, now, planned=plan.total))
-            if not responds:
-                most = max(1, min(most, self._queues.free_failing_slots(endpoint)))
-            within_limit = min(most, self._queues.free_slots(endpoint, now))
+            portion = _divide_up(left, len(endpoints) - index)
+            # A healthy endpoint can have "credit" to exceed its concurrency limit during a burst. It must leave
+            # `credit_margin` slots for its holder's other endpoints.
+            granted_so_far = share - left
+            slots_for_credit = headroom - granted_so_far - self._queues.credit_margin
+            on_credit = min(portion, slots_for_credit, self._queues.credit(endpoint, now, planned=plan.total))
+            if not is_responding:  # An untested or failing endpoint has a lower limit, of at least one.
+                portion = max(1, min(portion, self._queues.free_failing_slots(endpoint)))
+            within_limit = min(portion, self._queues.free_slots(endpoint, now))
             granted = max(on_credit, within_limit)
             plan.max_deliveries[endpoint] = granted
             plan.holders[endpoint] = profile.holder
@@ -183,16 +198,16 @@ class ClaimTurns:
 
     def _headroom(self, profile: EndpointProfile, now: float) -> int:
         """Return how many more deliveries fit in the holder's shares of the slots and of the payload memory."""
-        holder, size = profile
+        holder, payload_bytes = profile
         slots = self._slot_headroom(holder, now)
-        return min(slots, _divide_up(self._bytes.headroom(holder), size)) if size else slots
+        return min(slots, _divide_up(self._memory.headroom(holder), payload_bytes)) if payload_bytes else slots
 
     def _charge(self, profile: EndpointProfile, deliveries: int) -> None:
         self._slots.add(profile.holder, deliveries)
         if profile.payload_bytes:
-            self._bytes.add(profile.holder, deliveries * profile.payload_bytes)
+            self._memory.add(profile.holder, deliveries * profile.payload_bytes)
 
-    def _lines_like(self, profile: EndpointProfile) -> OrderedDict[EndpointProfile, _Line]:
+    def _group_of(self, profile: EndpointProfile) -> OrderedDict[EndpointProfile, _Line]:
         return self._lines[profile.holder.standing, profile.payload_bytes > 0]
 
     def _remove(self, endpoint: UUID) -> None:
@@ -200,7 +215,7 @@ class ClaimTurns:
         self._unreported.pop(endpoint, None)
         del line.endpoints[endpoint]
         if not line.endpoints:
-            del self._lines_like(line.profile)[line.profile]
+            del self._group_of(line.profile)[line.profile]
 
 
 def _divide_up(total: int, parts: int) -> int:

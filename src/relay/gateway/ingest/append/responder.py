@@ -75,14 +75,14 @@ class Responder:
             elif result.result is AppendResult.RATE_LIMITED:
                 self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
             for submission, outcome in outcomes(member, result):
-                if outcome is None:
+                if outcome is None:  # It needs another append.
                     retries.append(submission)
                 else:
                     submission.resolve(outcome)
         if retries:
             self._put_back(retries)
-        # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
-        # current.
+        # These requests target one endpoint that the routing rules lack. Reject them only now, because only a
+        # successful append proves that the rules were current.
         resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
             self._emit_stored(new, closed)

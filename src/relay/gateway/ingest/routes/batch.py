@@ -76,6 +76,11 @@ class BatchHandler(IngestHandler):
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
+        """Authenticate, parse, validate and append a batch.
+
+        `elements`, `posted`, `callers`, `validated`, `prepared` and `outcomes` each have one entry for each event, in
+        order. A rejected event keeps its place as a `Problem`.
+        """
         now = self._runtime.now()
         authenticated = await self._authenticate(scope, headers, request_body)
         is_cloudevents = is_cloudevents_batch(headers)
@@ -87,9 +92,10 @@ class BatchHandler(IngestHandler):
         limit, sleep = self._max_payload_bytes, self._runtime.sleep
         elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit, now)
         del body  # Free its memory. The elements have their own copies.
-        context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
+        trace_context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
         posted = [
-            _posted_event(authenticated, element, index, context, options) for index, element in enumerate(elements)
+            _posted_event(authenticated, element, index, trace_context, options)
+            for index, element in enumerate(elements)
         ]
         if is_atomic:
             posted = [_require_id(event) for event in posted]
@@ -99,11 +105,12 @@ class BatchHandler(IngestHandler):
         request = RequestInfo(request_caller, now, arrived, self._runtime.monotonic(), options.hops)
         prepared = await self._build_submissions(request, callers, posted, validated)
         if is_atomic and (problem := _first_problem(prepared)):
+            # A revoked credential takes precedence over the event's own error.
             await self._senders.recheck(authenticated.caller)
             raise ProblemError(problem)
         submissions = [item for item in prepared if isinstance(item, Submission)]
         if submissions:
-            # This check comes last because it writes to the database.
+            # Reject a reused signature. This check comes last because it writes to the database.
             keys = [
                 (submission.caller.tenant, submission.key) for submission in submissions if submission.key is not None
             ]
@@ -128,7 +135,9 @@ class BatchHandler(IngestHandler):
         """Authenticate in the credential's own tenant, because each event can name another one."""
         own_headers = {name: value for name, value in headers.items() if name != TENANT}
         authenticated = await self._senders.authenticate(get_peer(scope), own_headers, request_body, self._body_reader)
-        return structs.replace(authenticated, caller=structs.replace(authenticated.caller, ignores_type_from=True))
+        # Each event in a batch states its type, so the source's `type_from` setting does not apply.
+        caller = structs.replace(authenticated.caller, ignores_type_from=True)
+        return structs.replace(authenticated, caller=caller)
 
     async def _callers(
         self, caller: Caller, headers: Headers, elements: Sequence[BatchEvent | BatchCloudEvent | Problem]
@@ -169,7 +178,7 @@ class BatchHandler(IngestHandler):
         posted: Sequence[PostedEvent | Problem],
         validated: Sequence[Validated | Problem],
     ) -> list[Submission | Problem]:
-        """Build the submissions in turns with other requests, because each payload is hashed."""
+        """Build the submissions. Hashing the payloads takes time, so let other requests run in between."""
         entropy, built_bytes = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted)), 0
         prepared: list[Submission | Problem] = []
         for index, (caller, event, result) in enumerate(zip(callers, posted, validated, strict=True)):
@@ -204,7 +213,8 @@ class BatchHandler(IngestHandler):
             if len(limited) == len(outcomes):
                 raise ProblemError(first)
         body = b'{"data":[%b]}' % b",".join([self._result(outcome) for outcome in outcomes])
-        return HttpResponse(202, JSON, body, limited[0].headers if limited else ())
+        rate_limit_headers = limited[0].headers if limited else ()
+        return HttpResponse(202, JSON, body, rate_limit_headers)
 
     def _result(self, outcome: SubmissionOutcome) -> bytes:
         match outcome:
@@ -296,7 +306,7 @@ def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
 async def read_cloudevents(
     body: bytes, max_payload_bytes: int, sleep: Callable[[float], Awaitable[None]]
 ) -> list[BatchCloudEvent | Problem]:
-    """Parse a batch in turns with other requests, because a valid CloudEvent can have any number of attributes."""
+    """Parse a CloudEvents batch. An event can have any number of attributes, so let other requests run in between."""
     elements, parsed_bytes = [], 0
     for element, size in parse_cloudevents_batch(body, max_payload_bytes):
         elements.append(element)
@@ -308,7 +318,7 @@ async def read_cloudevents(
 
 
 def _check_headers(headers: Headers, *, is_cloudevents: bool) -> None:
-    read_json_content_type(headers)
+    read_json_content_type(headers)  # Raises if the content type is not JSON.
     if not is_cloudevents and b"cloudevents" in headers[CONTENT_TYPE].lower():
         raise reject(
             ErrorCode.CONTENT_TYPE,

@@ -56,7 +56,7 @@ from relay.web.bodies import too_large
 from relay.web.problems import Problem, ProblemError
 
 MAX_TRIES = 4
-"""How often one request is tried while its source or its idempotency key keeps changing."""
+"""The most tries to store one request. It needs another if its source changed, or if its first copy was lost."""
 
 
 class Arrival(Struct):
@@ -82,7 +82,7 @@ class VendorEvents:
         self._deps = deps
         self._journal = journal
         # Only one redelivery is looked up at a time, so that they never hold all the connections for appends.
-        self._reviewing = asyncio.Lock()
+        self._duplicate_lookup_lock = asyncio.Lock()
         self._activity = activity
 
     def size_limit(self, source: VendorSource) -> int:
@@ -111,15 +111,19 @@ class VendorEvents:
     async def append(
         self, arrival: Arrival, source: VendorSource, event: VendorEvent
     ) -> LastEvent | LastDuplicate | None:
-        """Make the event durable. Return None, with nothing stored, if the source has changed."""
+        """Make the event durable, and return the source's new activity: an accepted event or a duplicate.
+
+        Return None, with nothing stored, if the source has changed.
+        """
         runtime, arrived, trace = self._deps.runtime, arrival.arrived, arrival.trace
         caller = self._deps.senders.credential_cache.vendor_caller(arrival.credentials, source)
-        # This is the only Relay header that counts. Without it, an endpoint at an ingest URL would loop forever.
+        # The hop count is the only Relay header that is read from a vendor's request. Without it, an endpoint that
+        # points at an ingest URL would loop forever.
         hops = read_hops(arrival.headers) if arrival.headers.get(HOPS, b"").isdigit() else 0
         info = RequestInfo(caller, runtime.now(), arrived, runtime.monotonic(), hops)
         posted = self._posted_event(arrival, source, event)
         for _ in range(MAX_TRIES):
-            submission = await self._submit(info, posted, _keys(arrival, source, event))
+            submission = await self._submit(info, posted, _idempotency_keys(arrival, source, event))
             outcome = submission.outcome.result()
             if outcome is REVOKED or outcome is CUSTOMER_CHANGED:
                 return None
@@ -141,7 +145,7 @@ class VendorEvents:
         raise ProblemError(STALE)
 
     async def append_test(self, source_id: UUID, request: VendorRequest) -> EventAccepted:
-        """Make an unsigned request a durable test event. It has no idempotency key, and is not the last event."""
+        """Store an unsigned request as a test event, with no idempotency key and no effect on the source's activity."""
         runtime, cache = self._deps.runtime, self._deps.senders.credential_cache
         credentials, arrived = await cache.cached(), runtime.monotonic()
         source = credentials.vendor_by_id(source_id)
@@ -153,8 +157,8 @@ class VendorEvents:
         event = replace(
             event, forwarded=(*event.forwarded, TEST_MARK), original=original_of_test(source.options, request)
         )
-        arrival = Arrival({CONTENT_TYPE: request.header("content-type")}, arrived, None, credentials)
-        info = RequestInfo(cache.vendor_caller(credentials, source), runtime.now(), arrived, arrived, 0)
+        arrival = Arrival({CONTENT_TYPE: request.header("content-type")}, arrived, trace=None, credentials=credentials)
+        info = RequestInfo(cache.vendor_caller(credentials, source), runtime.now(), arrived, validated=arrived, hops=0)
         posted = self._posted_event(arrival, source, event)
         submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
         submission.is_source_test = True
@@ -173,7 +177,8 @@ class VendorEvents:
             submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
             submission.key, submission.fingerprint = keys.pop(0)
             self._deps.appender.submit(submission)
-            if await submission.outcome is not KEY_REUSED or not keys:
+            outcome = await submission.outcome
+            if outcome is not KEY_REUSED or not keys:
                 return submission
 
     async def _review_duplicate(self, submission: Submission, first: UUID) -> LastDuplicate | None:
@@ -183,13 +188,13 @@ class VendorEvents:
         """
         envelope, key = submission.envelope, submission.scoped_key
         assert key is not None, "only a request with a key is replayed"
-        async with self._reviewing:
+        async with self._duplicate_lookup_lock:
             first_type, is_lost = await self._journal.review_duplicate(
                 key, first, has_subject=envelope.subject_digest is not None
             )
         return None if is_lost else LastDuplicate(self._deps.runtime.now(), envelope.type, first, first_type)
 
-    def _with_tokens(self, source: VendorSource, event: VendorEvent) -> OriginalRequest | None:
+    def _original_with_tokens(self, source: VendorSource, event: VendorEvent) -> OriginalRequest | None:
         """Return the details of the vendor's original request to store, with its credentials (tokens) encrypted."""
         if not (event.tokens and event.original):
             return event.original
@@ -204,11 +209,12 @@ class VendorEvents:
         except ProblemError:
             # The vendor may never retry, so keep a mislabeled body as opaque bytes.
             content_type = DEFAULT_CONTENT_TYPE
-        context = read_trace_context(arrival.headers)
+        trace_context = read_trace_context(arrival.headers)
         if arrival.trace is not None:
-            context = arrival.trace.forwarded_context(context)
-        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key)
-        forwarded += original_as_headers(self._with_tokens(source, event))
+            trace_context = arrival.trace.forwarded_context(trace_context)
+        # An event's stored ("forwarded") headers also hold Relay's own facts about it, such as its ordering key.
+        forwarded = with_ordering_key(trace_context + event.forwarded, event.ordering_key)
+        forwarded += original_as_headers(self._original_with_tokens(source, event))
         if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
             forwarded += size_limit_as_headers(limit)
         if arrival.rejected_at is not None:
@@ -217,13 +223,16 @@ class VendorEvents:
         return PostedEvent(event.type, event.id, None, content_type, event.payload, forwarded, subject_digest=subject)
 
 
-def _keys(arrival: Arrival, source: VendorSource, event: VendorEvent) -> list[tuple[str | None, bytes | None]]:
+def _idempotency_keys(
+    arrival: Arrival, source: VendorSource, event: VendorEvent
+) -> list[tuple[str | None, bytes | None]]:
     """Return the (idempotency key, content fingerprint) pairs to try in order. (None, None) means no key.
 
     There are several because two of a vendor's webhooks can use the same event ID. See `vendor_keys`.
     """
     if event.key is not None:
-        return [*vendor_keys(source.id, source.revision.overrides.get("id_from", ""), event.key, event.hook)]
+        id_from = source.revision.overrides.get("id_from", "")
+        return [*vendor_keys(source.id, id_from, event.key, event.hook)]
     if arrival.retry_key is not None:
         return [(f"rejection {arrival.retry_key.hex()}", ANY_CONTENT)]
     return [(None, None)]

@@ -51,7 +51,7 @@ class RejectionRetrier:
 
     async def for_source(self, source_id: UUID, base_url: str) -> Verify:
         """Return a function that retries one of the source's rejections, given its copies."""
-        await self._cache.latest()  # Another gateway may have stored the fix.
+        await self._cache.latest()  # The source may have been corrected through another gateway.
         return partial(self._retry, source_id, base_url)
 
     async def _retry(self, source_id: UUID, base_url: str, copies: Sequence[RequestCopy]) -> Results:
@@ -83,6 +83,7 @@ class RejectionRetrier:
         return shown_cause(causes)
 
     async def _append(self, source_id: UUID, base_url: str, kept: KeptRequest, at: datetime) -> Retried | str:
+        """Verify one copy and append its event. Start again if the source changes in between."""
         credentials = await self._cache.cached()
         for _ in range(MAX_TRIES):
             source, options = _find_source(credentials, source_id)
@@ -97,7 +98,14 @@ class RejectionRetrier:
             # This key deduplicates an event without an ID whose copies are in several rejections. It includes the
             # secret's ID, so the same content is a new event after a later change of the secret.
             key = repeat_fingerprint(options, kept, str(source.revision.secret_id))
-            arrival = Arrival(read_headers(kept.headers), self._runtime.monotonic(), None, credentials, key, at)
+            arrival = Arrival(
+                read_headers(kept.headers),
+                arrived=self._runtime.monotonic(),
+                trace=None,
+                credentials=credentials,
+                retry_key=key,
+                rejected_at=at,
+            )
             if activity := await self._events.append(arrival, source, outcome):
                 return Retried.DUPLICATE if isinstance(activity, LastDuplicate) else Retried.ACCEPTED
             credentials = await self._cache.latest()
