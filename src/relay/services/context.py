@@ -51,6 +51,8 @@ R = TypeVar("R")
 
 logger = logging.getLogger(__name__)
 
+_MAX_SUGGESTIONS = 10
+
 _NO_QUORUM = Problem(
     ErrorCode.JOURNAL_QUORUM,
     "Relay cannot accept changes because too few database replicas are available. Try again shortly.",
@@ -274,8 +276,8 @@ def command(
 
     A command is normally rejected when the disk is full. There are two exceptions:
 
-    - Set `on_full_disk` if it completes deliveries, revokes access or removes data. It may use all of the reserve.
-    - Set `is_repair` if users may need it then, but every call adds a row. On a full disk, its calls are limited.
+    - Set `on_full_disk` if it completes deliveries, revokes access or removes data. It may use all reserved space.
+    - Set `is_repair` if users may need it on a full disk, but every call adds a row. Its calls are then limited.
     """
     return _Decorator(
         Permission(scope, portal, alternatives),
@@ -301,7 +303,10 @@ async def _confirmed(barrier: QuorumBarrier) -> AsyncIterator[None]:
     with track_timelines(quorum=has_quorum) as timelines:
         yield
         # If the block used two database servers because of a failover, it is unknown which server made the change.
-        if len(timelines) > 1 or not await barrier.confirmed(next(iter(timelines), current)):
+        if len(timelines) > 1:
+            raise ProblemError(_UNCONFIRMED)
+        timeline = next(iter(timelines), current)
+        if not await barrier.confirmed(timeline):
             raise ProblemError(_UNCONFIRMED)
 
 
@@ -318,6 +323,3 @@ async def known_consumer(ctx: Context, consumer: str | None, tenant: str | None 
         raise bad_filter(
             "consumer", f"No current or removed endpoint is named {name}. Endpoints: {names}{more}"
         ) from None
-
-
-_MAX_SUGGESTIONS = 10

@@ -48,6 +48,7 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
     endpoint = await load_endpoint(ctx, endpoint_id)
     await ctx.use_portal_quota(PortalQuota.TEST_EVENTS)
     if event_type is not None:
+        # If the endpoint signs with a vendor's secret, the caller must be allowed to use that secret.
         await require_control(ctx, endpoint, "send it an example")
         found = await find_event_type(ctx, event_type)
         if found is None or found.entry.example is None:

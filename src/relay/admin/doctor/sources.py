@@ -1,6 +1,7 @@
 """Warn about subscriptions that get nothing, and about endpoints that copy a vendor's secret.
 
-Operational events are those that Relay itself sends, and a tenant can have them turned off.
+A "flow" is the route of events from a source to its endpoints. A subscription to operational events, which Relay itself
+sends, gets nothing if the tenant has them turned off.
 """
 
 from __future__ import annotations
@@ -36,11 +37,11 @@ async def diagnose_flows(database: Database) -> Findings:
     reader = TenantRoutingReader(database)
     findings: list[Finding] = []
     try:
-        tenants = await reader.top_level_tenants(_MAX_TENANTS + 1)
-        events = await reader.operational_events([tenant for tenant, _ in tenants])
+        tenants = await reader.top_level_tenants(_MAX_TENANTS + 1)  # The extra one shows that there are more.
+        operational_events = await reader.operational_events([tenant for tenant, _ in tenants])
         for tenant, is_organization in tenants[:_MAX_TENANTS]:
             routing = await reader.read(tenant, is_organization=is_organization)
-            findings += _routing_findings(tenant, routing, events.get(tenant, OperationalEvents.ON))
+            findings += _routing_findings(tenant, routing, operational_events.get(tenant, OperationalEvents.ON))
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []
@@ -71,7 +72,7 @@ async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Fin
 
 
 async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[CheckedTenant]) -> Findings:
-    """Report the warnings of the tenants' sources, which cover the endpoints that name them."""
+    """Report the warnings that the API returns for each source. They include those about the source's endpoints."""
     findings: list[Finding] = []
     for tenant in tenants:
         sources = await api.sources(tenant.id)
@@ -83,16 +84,20 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[CheckedTe
 
 
 def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
-    """Report the endpoints' warnings that no source repeats, such as the one about a deleted source."""
+    """Report the endpoints' warnings about a deleted source or about operational events.
+
+    No source lists these. The API returns warnings as plain text, so they are recognized by their wording.
+    """
     findings = []
     for endpoint in endpoints:
-        texts = [text for text in _possible_warnings(read_endpoint_routing(endpoint)) if text in endpoint["warnings"]]
+        possible = _possible_warnings(read_endpoint_routing(endpoint))
+        texts = [text for text in possible if text in endpoint["warnings"]]
         findings += [_finding(endpoint["tenant"], f"{endpoint['name']}: {text}") for text in texts]
     return _shortened(findings)
 
 
 def _possible_warnings(endpoint: EndpointRouting) -> list[str]:
-    """Return each such warning that the endpoint could have, whatever its tenant's settings are."""
+    """Return the warnings that the endpoint would have without its source, or under any `OperationalEvents` setting."""
     about_deleted_source = link_warnings(endpoint, None)
     about_subscription = []
     for setting in OperationalEvents:
@@ -104,7 +109,7 @@ def _routing_findings(tenant: str, routing: TenantRouting, events: OperationalEv
     for name, warnings in routing.warnings_by_source().items():
         if name in routing.sources:
             yield from _source_findings(tenant, name, warnings)
-        else:
+        else:  # An endpoint names a source that does not exist.
             yield from (_finding(tenant, text) for text in warnings)
     for name, endpoint in routing.endpoints.items():
         yield from (_finding(tenant, f"{name}: {text}") for text in subscription_warnings(endpoint, events))

@@ -100,11 +100,13 @@ RECEIPT_COLUMNS: Columns[ReceiptShown] = {
 
 def _undelivered(receipt: ReceiptShown) -> str:
     """Summarize a receipt's outstanding deliveries as counts by status and wait reason."""
-    kinds = Counter(_kind(delivery) for delivery in receipt["deliveries"] if state_of(delivery) != "delivered")
+    kinds = Counter(
+        _delivery_label(delivery) for delivery in receipt["deliveries"] if state_of(delivery) != "delivered"
+    )
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 
 
-def _kind(delivery: Delivery) -> str:
+def _delivery_label(delivery: Delivery) -> str:
     if reason := wait_label(delivery):
         return f"waiting: {reason}"
     return "due" if delivery["status"] == "pending" else state_text(delivery)

@@ -272,14 +272,15 @@ def _render_last_response(attempts: Sequence[AttemptShown], width: int) -> Itera
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, view: ReceiptView) -> list[_Cell]:
-    """Return the symbol for each column of a delivery's timeline. If several steps end in one column, the latest is
-    shown.
+    """Return the symbol for each column of a delivery's timeline.
+
+    If several steps end in one column, the latest is shown.
     """
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
     for previous, step in pairwise(timeline):  # The first step has no length.
         _fill(cells, scale, previous.end, step.start, previous.then)
         _fill(cells, scale, step.start, step.end, step.line)
-    if timeline[-1].mark is Milestone.NEXT:
+    if timeline[-1].mark is Milestone.NEXT:  # The timeline ends at the next attempt, so mark the present too.
         cells[min(scale.column(_elapsed_ms(view)), scale.width - 1)] = Milestone.NOW
     for step in timeline:
         if step.mark:

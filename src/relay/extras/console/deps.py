@@ -31,6 +31,7 @@ class ConsoleDeps:
     services: ServiceDeps
     sessions: Sessions
     requests: SignedRequests
+    """Records the tokens of submitted forms, to detect a duplicate submission."""
     statuses: EventStatuses
     runtime: Runtime
     read_replication_status: Callable[[], Awaitable[ReplicationStatus]]

@@ -84,11 +84,14 @@ async def impact_fragment(visit: PageVisit, preview: Preview, *, in_editor: bool
 def saved_page(
     visit: PageVisit, title: str, back: str, harm: ImpactView | None, warnings: Sequence[str] = ()
 ) -> Response:
+    """Confirm a saved change, and show its harmful impact and its warnings. `back` is the URL to return to."""
     return visit.page("saved.html", title=title, back=back, impact=harm, warnings=warnings)
 
 
 def _describe(problem: Problem) -> str:
+    """Return a problem's first field error, or its detail if it has none."""
     errors: Any = problem.extra.get("errors")
     if not errors:
         return problem.detail
-    return ": ".join(filter(None, (errors[0]["pointer"].removeprefix("/"), errors[0]["detail"])))
+    field_name, detail = errors[0]["pointer"].removeprefix("/"), errors[0]["detail"]
+    return ": ".join(part for part in (field_name, detail) if part)

@@ -3,7 +3,8 @@
 If the caller passes `revisions`, a change is applied only if the endpoint's current revision is among them.
 
 An endpoint's link is its `source` and `sign_as_vendor`. Version 0.4.0 had neither field, so Relay infers the link of an
-endpoint that is written in the old way. The `source_links` package has those rules.
+endpoint that is written without them. The `source_links` package has those rules. Its `handlers.complete_*` functions
+fill in a handler's default options, and the `complete_older_*` ones do that after a link was inferred.
 """
 
 from __future__ import annotations
@@ -160,17 +161,17 @@ async def store_endpoint(
     new = with_defaults(defaults, await handlers.complete_new(ctx, new))
     access.require_transport(await access.allowed_transports(ctx), validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
-    supplied = validation.read_secret(new)
+    supplied_secret = validation.read_secret(new)
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = replace(await portal.validate_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
-        config, source_secret = await source_rules.validate_new(ctx, new, config, supplied)
+        config, source_secret = await source_rules.validate_new(ctx, new, config, supplied_secret)
         if new.source is None:
             config = await handlers.complete_older_config(ctx, config)
         config = await with_default_channels(ctx, defaults, new, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
-        secret = source_secret or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
+        secret = source_secret or supplied_secret or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
         try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant,
@@ -189,8 +190,9 @@ async def store_endpoint(
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
-        is_copied = source_secret not in (None, supplied)
-        return endpoint, Secret(MASK) if is_copied else secret
+        is_copied = source_secret not in (None, supplied_secret)
+        shown_secret = Secret(MASK) if is_copied else secret
+        return endpoint, shown_secret
     raise invalid_field("name", _NAME_TAKEN)
 
 
@@ -212,7 +214,7 @@ async def list_transports(ctx: Context) -> list[str]:
 @query(portal=True)
 async def list_endpoints(ctx: Context, params: EndpointListQuery, *, failing: bool = False) -> EndpointPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, await ctx.resolve_tenants(params.tenant), failing=failing)
-    return EndpointPage(data=await _checked(ctx, endpoints), next_cursor=cursor)
+    return EndpointPage(data=await _shown_with_warnings(ctx, endpoints), next_cursor=cursor)
 
 
 @query(portal=True)
@@ -223,7 +225,7 @@ async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointSho
 @query(portal=True)
 async def get_endpoints(ctx: Context, endpoint_ids: list[UUID]) -> list[EndpointShown]:
     """Return the endpoints that still exist."""
-    return await _checked(ctx, await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids))
+    return await _shown_with_warnings(ctx, await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids))
 
 
 @command(portal=True, is_repair=True)
@@ -235,9 +237,12 @@ async def change_endpoint(
     *,
     secret: Secret | None = None,
 ) -> Versioned[EndpointShown]:
-    """Apply a change. If a new `signature` moves between HMAC and Ed25519, rotate to the validated `secret`."""
+    """Apply a change, and return the endpoint with warnings about the change's effects.
+
+    If a new `signature` moves between HMAC and Ed25519, rotate to `secret`, which the caller has validated.
+    """
     before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
-    has_default = bool(change.channels and (await inherited_defaults(ctx)).get("channels"))
+    has_default_channels = bool(change.channels and (await inherited_defaults(ctx)).get("channels"))
     try:
         changed = await retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
     except NameTaken:
@@ -251,15 +256,16 @@ async def change_endpoint(
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
     shown = await _versioned(ctx, changed, before)
     if before and changed:
-        stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
-        shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
+        # If the change turned off `sign_as_vendor`, the reasons replace the usual warnings about the link.
+        conflicts = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
+        shown.value.warnings += conflicts or source_rules.change_warnings(change, before, changed)
         if changed.config.filter != before.config.filter:
             shown.value.warnings += quoted_number_warnings(changed.config.filter)
         shown.value.warnings += retry_warnings.warn_of_change(
             ctx, before.config, changed.config, has_vendor_source=changed.has_vendor_source
         )
         shown.value.warnings += recovery_warnings(
-            routing_checks.endpoint_routing(before), changed.config.channels, has_default=has_default
+            routing_checks.endpoint_routing(before), changed.config.channels, has_default=has_default_channels
         )
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
@@ -268,9 +274,10 @@ async def change_endpoint(
 async def _change(
     ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None, secret: Secret | None
 ) -> Endpoint | None:
-    endpoint = await load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
+    """Make one attempt at a change. Raise `EndpointChanged` if the endpoint is not at the required revision."""
     if not change.model_fields_set:
-        return endpoint
+        return await load_revision(ctx, endpoint_id, revisions)
+    endpoint = await load_revision(ctx, endpoint_id, revisions=None)  # The update below checks the revision.
     planned = await plan_change(ctx, endpoint, change, secret)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, planned.update(endpoint.config))
@@ -294,26 +301,28 @@ async def plan_change(
 ) -> PlannedChange:
     """Validate a change and add what it implies, without saving it or sending any request."""
     change = await handlers.complete_change(ctx, endpoint.config, requested)
-    # Added handler options depend on the stored ones, so the change then needs the same revision.
-    is_completed = change is not requested
+    # Any options that `complete_change` added depend on the stored ones, so the revision must not change.
+    has_added_options = change is not requested
     validation.check_change(ctx.deps, change)
     update = await portal.validate_change(ctx, endpoint, change)
     # If the change conflicts with the vendor's signature, plan it again with `sign_as_vendor` turned off.
     if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
         planned = await plan_change(ctx, endpoint, change.model_copy(update={"sign_as_vendor": False}), secret)
-        return replace(planned, needs_same_revision=planned.needs_same_revision or is_completed)
+        return replace(planned, needs_same_revision=planned.needs_same_revision or has_added_options)
     update, link_rotation = await source_rules.validate_change(ctx, endpoint, change, update)
     if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
         update = await handlers.complete_older_change(ctx, endpoint.config, update)
-    if not (change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs):
-        return PlannedChange(update, link_rotation, is_completed)
+    changes_signature = change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs
+    if not changes_signature:
+        return PlannedChange(update, link_rotation, needs_same_revision=has_added_options)
+    # The new signature may need another kind of secret. A `Destination` has the current secrets, decrypted.
     destination = (await ctx.deps.destinations.read([endpoint.id]))[endpoint.id]
     if not isinstance(destination, Destination):
-        raise destination
+        raise destination  # `read` returns an error in place of an endpoint that it cannot load.
     if link_rotation is not None:
         destination = replace(destination, secret=link_rotation.secret, previous_secret=None)
     rotation = rotation_for_change(ctx, destination, update(endpoint.config), secret)
-    # A concurrent rotation could add a secret that does not fit the profile.
+    # A concurrent rotation could add a secret that does not fit the new signature.
     return PlannedChange(update, rotation or link_rotation, needs_same_revision=True)
 
 
@@ -390,9 +399,16 @@ async def load_endpoint_page(
     ctx: Context, params: EndpointQuery, tenant: str | AllTenants, *, failing: bool = False
 ) -> tuple[Sequence[Endpoint], str | None]:
     """Return a page of endpoints and the next page's cursor."""
-    optional = [params.search, "failing" if failing else None, params.source and f"source={params.source}"]
-    listing = paging.Paginator("endpoints", paging.BY_ID, (params.state, *filter(None, optional)))
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    # A cursor is valid only with the filters that it was made for.
+    filters: list[str] = []
+    if params.search:
+        filters.append(params.search)
+    if failing:
+        filters.append("failing")
+    if params.source:
+        filters.append(f"source={params.source}")
+    paginator = paging.Paginator("endpoints", paging.BY_ID, (params.state, *filters))
+    before = NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     rows = await ctx.endpoints.list(
         tenant,
         state=params.state,
@@ -402,7 +418,7 @@ async def load_endpoint_page(
         before=before,
         limit=params.limit + 1,
     )
-    return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
+    return paginator.page(rows, params.limit, lambda endpoint: endpoint.id)
 
 
 async def _dead_letter_removed(deps: ServiceDeps, tenant: str, endpoint_id: UUID) -> None:
@@ -424,7 +440,7 @@ def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
     return EndpointShown.of(endpoint, ctx.deps, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 
-async def _checked(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:
+async def _shown_with_warnings(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:
     """Return the endpoints as the caller may see them, with the warnings about their sources."""
     shown = [_shown(ctx, endpoint) for endpoint in endpoints]
     for item, warnings in zip(shown, await routing_checks.check_endpoints(ctx, endpoints), strict=True):

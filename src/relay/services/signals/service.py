@@ -33,6 +33,7 @@ from relay.wording.bottlenecks import describe_bottleneck, describe_bottleneck_f
 from relay.wording.limits import DISABLED
 
 PROBLEMS_SECONDS = 3.0
+"""How long a request for the signals waits for the list of open problems."""
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."
@@ -392,6 +393,7 @@ async def find_troubled_endpoints(
     """
     snapshot = (await ctx.deps.signals_cache.get(ctx.tenant)).including_customers()
     queues = snapshot.queues
+    # A summary that version 0.3.0 stored has no `failing`.
     failing = queues.failing or [ref.endpoint for ref in queues.with_open_breaker]
     # `gates` groups the blocked endpoints by cause.
     disabled = [ref.endpoint for ref in queues.gates[DISABLED].first] if DISABLED in queues.gates else []

@@ -91,7 +91,8 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
 
     If the tenant's rate limit applies to the source, the retry pauses whenever it reaches that limit.
     """
-    deps, source, pages = ctx.deps, await _find_source(ctx, source_id), _paginator(source_id)
+    deps = ctx.deps
+    source, pages = await _find_source(ctx, source_id), _paginator(source_id)
     after = START if cursor is None else pages.read_cursor(cursor)
     await deps.rejections.audit_retry(source, ctx.author)
     verify = await deps.retrier.for_source(source_id, base_url)
@@ -105,7 +106,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
                 raise
             await deps.runtime.sleep(_RATE_LIMIT_PAUSE_SECONDS)
             step = after, ()  # Stay at the same position, with no outcomes.
-        if step is None:
+        if step is None:  # No rejection is left.
             break
         after, outcomes = step
         # An outcome that is not a `Retried` is the cause of another rejection.
@@ -149,8 +150,8 @@ def _show(row: RejectionRow) -> RejectionShown:
 
 
 def _show_not_kept(ctx: Context, source: SourceRow) -> RejectionsNotKept | None:
-    missed = source.vendor.not_kept if source.vendor else None
-    if missed is None or missed.until < ctx.deps.runtime.now() - timedelta(days=MAX_DAYS):
+    not_kept = source.vendor.not_kept if source.vendor else None
+    if not_kept is None or not_kept.until < ctx.deps.runtime.now() - timedelta(days=MAX_DAYS):
         return None
-    since, until = timestamps.write(missed.since), timestamps.write(missed.until)
-    return RejectionsNotKept(count=missed.count, since=since, until=until)
+    since, until = timestamps.write(not_kept.since), timestamps.write(not_kept.until)
+    return RejectionsNotKept(count=not_kept.count, since=since, until=until)

@@ -29,7 +29,7 @@ _PROGRESS_THRESHOLD = 2_000
 _MAX_LISTED = 20
 """Maximum number of unreadable secrets listed on stderr. The JSON output lists all of them."""
 
-_KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
+_ID_PREFIXES = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
 
 
 @click.command(
@@ -101,7 +101,7 @@ def _document(result: ReencryptionResult) -> dict[str, Any]:
         "unreadable": [
             {
                 "kind": user.kind,
-                "id": ids.write(_KINDS[user.kind], user.id),
+                "id": ids.write(_ID_PREFIXES[user.kind], user.id),
                 "tenant": user.tenant,
                 "name": user.name,
                 "secret": _secret_name(user),

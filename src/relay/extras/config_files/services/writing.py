@@ -21,7 +21,11 @@ MAX_ATOMIC_CHANGES = 250
 
 
 class _Phase(IntEnum):
-    """The order of writes. An endpoint needs its source, and nothing can bring back a removed source's ingest URL."""
+    """The order of writes.
+
+    Sources come before the endpoints that need them. Their removals come last, because a removed source's ingest URL
+    cannot be restored.
+    """
 
     UNLOCKED = auto()  # Settings, event types, schemas, and new endpoints without a source. No endpoint is locked yet.
     SOURCES = auto()

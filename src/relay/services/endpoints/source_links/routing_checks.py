@@ -1,10 +1,10 @@
 """Warn about sources that no endpoint receives, and endpoints that ask for events that their source cannot send.
 
-A `TenantRouting` holds a tenant's sources and endpoints, reduced to the settings that decide
-routing. It is incomplete for a very large tenant, and its `unchecked` then returns a warning that says so. Operational
-events are those that Relay itself publishes. `relay.domain.endpoints.routing_warnings` has the rules.
+A `TenantRouting` holds a tenant's sources and endpoints, reduced to the settings that decide routing. It is incomplete
+for a very large tenant, and its `unchecked` then returns a warning that says so. Its methods named `*_since` compare it
+with an earlier routing, and warn about the differences. `relay.domain.endpoints.routing_warnings` has the rules.
 
-The steps of `relay apply` (`is_apply_step`) are not checked here, because it checks its whole plan at once.
+The steps of `relay apply` (`is_apply_step`) are not checked here, because an apply checks its whole plan at once.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
     if endpoint is None:
         raise not_found("endpoint")
     routing = await _load_if_sources(ctx)
-    unchecked = routing.unchecked(_received(routing, endpoint), without=endpoint.config.name)
+    unchecked = routing.unchecked(_sources_matching(routing, endpoint), without=endpoint.config.name)
     after_removal = routing.with_endpoint(endpoint.config.name, None)
     return after_removal.unreceived_since(routing) + unchecked
 
@@ -63,9 +63,9 @@ async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
 
 
 async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
-    """Check each endpoint against its source and its tenant."""
+    """Return a list of warnings for each endpoint, after checking it against its source and its tenant."""
     reader = ctx.deps.endpoints.routing
-    links: set[tuple[str, str]] = set()
+    links: set[tuple[str, str]] = set()  # (tenant, source name)
     tenants_with_operational: set[str] = set()
     tenants_with_latest_only: set[str] = set()
     for endpoint in endpoints:
@@ -105,7 +105,7 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | No
             routing = await _load_if_sources(ctx)
             old_routing = routing.with_endpoint(endpoint.config.name, endpoint_routing(before))
             warnings.extend(routing.unreceived_since(old_routing))
-            warnings.extend(routing.unchecked(_received(routing, before)))
+            warnings.extend(routing.unchecked(_sources_matching(routing, before)))
     return warnings
 
 
@@ -120,7 +120,7 @@ async def check_default_channels(ctx: Context, endpoint: Endpoint) -> list[str]:
 
 
 async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None = None) -> list[str]:
-    """Check a source and its endpoints. After a change, also name the other endpoints that it has lost."""
+    """Check a source and its endpoints. After a change, also name the endpoints that no longer get its events."""
     if ctx.client.is_apply_step:
         return []
     with _collecting() as warnings:
@@ -151,7 +151,7 @@ def source_routing(source: SourceRow) -> SourceRouting:
     return SourceRouting(source.name, vendor.type_prefix, vendor.provider, has_new_types, lacks_ordering_key)
 
 
-def _received(routing: TenantRouting, endpoint: Endpoint) -> Iterator[str]:
+def _sources_matching(routing: TenantRouting, endpoint: Endpoint) -> Iterator[str]:
     """Yield the sources that match the endpoint, whatever its filter."""
     unfiltered = replace(endpoint_routing(endpoint), filter=None)
     return (name for name, source in routing.sources.items() if unfiltered.receives(source))

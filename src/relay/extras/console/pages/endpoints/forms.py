@@ -2,6 +2,8 @@
 
 A secret appears only in the response that created it. Submitting a form twice has no further effect. An edit is
 rejected if the endpoint changed after the form was opened. The hidden field `seen` holds its ETag from that time.
+
+Errors are keyed by field name. The key "" holds an error of the whole form.
 """
 
 from __future__ import annotations
@@ -64,7 +66,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 NEW = f"{PATH}/new"
 
 REFRESH = "refresh"
-"""A form with this field is only shown again, with the types and defaults of the source that it selects."""
+"""A form field that asks to show the form again without saving, with the selected source's types and defaults."""
 
 LIMITS = "limits"
 """The query parameter with which a link asks the form to suggest limits that would drain the backlog."""
@@ -86,8 +88,8 @@ async def show_new(visit: PageVisit) -> Response:
     source = visit.query("source") or ""
     if source and await find_source(visit, source) is None:
         raise bad_filter("source", "No source has this name.")
-    values = submitted_values(Form({"event_types": [_suggested_pattern(visit)], "source": [source]}), visit.client.deps)
-    return await _form(visit, values, {})
+    prefilled = Form({"event_types": [_suggested_pattern(visit)], "source": [source]})
+    return await _form(visit, submitted_values(prefilled, visit.client.deps), {})
 
 
 async def create(visit: PageVisit) -> Response:
@@ -96,12 +98,13 @@ async def create(visit: PageVisit) -> Response:
     created, errors = await create_from_form(visit)
     if created is None:
         return await _form(visit, submitted_values(visit.form, visit.client.deps), with_summary(errors))
-    if not DRIVERS[created.transport].signs or has_vendors_secret(created):
-        stored = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, created.id))
-        if set(created.warnings) - set(stored.value.warnings):  # The endpoint's page would not show these.
-            return saved_page(visit, "Endpoint created", endpoint_url(created.id), None, created.warnings)
-        return visit.redirect_with_flash(endpoint_url(created.id), "endpoint_made")
-    return show_secret(visit, created, "Endpoint created", created.secret)
+    has_secret_to_show = DRIVERS[created.transport].signs and not has_vendors_secret(created)
+    if has_secret_to_show:
+        return show_secret(visit, created, "Endpoint created", created.secret)
+    stored = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, created.id))
+    if set(created.warnings) - set(stored.value.warnings):  # The endpoint's page would not show these.
+        return saved_page(visit, "Endpoint created", endpoint_url(created.id), harm=None, warnings=created.warnings)
+    return visit.redirect_with_flash(endpoint_url(created.id), "endpoint_made")
 
 
 async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -134,7 +137,7 @@ async def change(visit: PageVisit) -> Response:
         return await show_edit(visit, {"": _STALE_FORM})
     body, errors = change_body(visit.form, as_json(current.value))
     if body.get("retry"):
-        body["retry"] = await _with_default_numbers(visit, current.value, body["retry"])
+        body["retry"] = await _with_retry_defaults(visit, current.value, body["retry"])
     if not errors:
         try:
             changes = parse_body(EndpointChange, body)
@@ -167,8 +170,8 @@ async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: Impac
     return show_secret(visit, changed, "Endpoint updated", rotated.secret, harm=harm)
 
 
-async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:
-    """Fill a handler's empty retry fields with their defaults. Otherwise, it would keep their old values."""
+async def _with_retry_defaults(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:
+    """Fill a handler's empty retry fields with their defaults. Otherwise, the change would keep their old values."""
     driver, source = DRIVERS[endpoint.transport], await find_source(visit, visit.form.text("source"))
     if not settings.is_handler(driver, source):
         return retry
@@ -176,13 +179,18 @@ async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry
 
 
 async def _type_picker(visit: PageVisit, source: SourceShown | None) -> dict[str, object]:
-    """Offer the types that the source has sent, and those in the catalog that it can send."""
-    start = routing_of_source(source).start if source else ""
+    """Return the template variables for the picker of event types.
+
+    It offers the types that the source has sent, and those in the catalog that the source can send.
+    """
+    type_prefix = routing_of_source(source).start if source else ""
     sent = await list_sent_types(visit.client, source) if source else []
-    catalog = {name: text for name, text in await event_type_choices(visit) if name.startswith(start)}
-    if catalog and source is None:  # Without a catalog, the form has no picker, and its hint names the type.
+    catalog = {name: text for name, text in await event_type_choices(visit) if name.startswith(type_prefix)}
+    # Offer the notice type too. Without a catalog, the form has no picker, and a hint names that type instead.
+    if catalog and source is None:
         catalog.setdefault(NOTICE_TYPE, "Relay's notices about problems, such as a failing endpoint")
-    return {"catalog": list((dict.fromkeys(sent, "") | catalog).items()), "type_start": start, "sent_types": sent}
+    descriptions = dict.fromkeys(sent, "") | catalog
+    return {"catalog": list(descriptions.items()), "type_start": type_prefix, "sent_types": sent}
 
 
 async def _form(
@@ -194,16 +202,20 @@ async def _form(
     *,
     suggested: Collection[str] = (),
 ) -> Response:
+    """Render the form with the values in `fields`. It edits `endpoint`, or creates one if that is None.
+
+    `suggested` names the fields that hold suggested limits instead of the saved values.
+    """
     transport, url = (endpoint.transport, endpoint.url) if endpoint else ("", "")
     saved_source = endpoint.source if endpoint else None
     sources = {source.name: source for source in await all_sources(visit, fields["source"], saved_source)}
     source = sources.get(fields["source"])
-    linked = {"event_types": visit.query("event_types") or "", "source": source.name if source else ""}
-    destination = await destination_view(visit, NEW, transport, **linked)
+    link_params = {"event_types": visit.query("event_types") or "", "source": source.name if source else ""}
+    destination = await destination_view(visit, NEW, transport, **link_params)
     driver = destination.driver
     defaults = await settings.load_defaults(visit.client, driver, url, source)
     is_handler = settings.is_handler(driver, source)
-    saved = settings.describe_settings(as_json(endpoint), defaults) if endpoint else []
+    saved_settings = settings.describe_settings(as_json(endpoint), defaults) if endpoint else []
     was_handler = settings.is_handler(driver, sources.get(saved_source or ""))
     is_from_vendor = source is not None and source.provider is not None
     return visit.page(
@@ -230,7 +242,7 @@ async def _form(
         default_channels=None if endpoint or is_from_vendor else defaults.values.get("channels"),
         retry_labels=settings.RETRY_LABELS,
         sections=SECTIONS,
-        changed_settings=[setting for setting in saved if not setting.is_default],
+        changed_settings=[setting for setting in saved_settings if not setting.is_default],
         fields=fields,
         errors=errors,
         **await _type_picker(visit, source),
