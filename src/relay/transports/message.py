@@ -54,10 +54,12 @@ class Message:
         if fits(self.attributes):
             return self.attributes
         # The optional attributes are added in this order, each only if it fits.
-        first, rest = self.vendor_attributes[:1], self.vendor_attributes[1:]
-        optional = (*first, "Relay-Query", "Relay-Journal-Position", "traceparent", *rest)
+        first_of_vendor, rest_of_vendor = self.vendor_attributes[:1], self.vendor_attributes[1:]
+        optional = (*first_of_vendor, "Relay-Query", "Relay-Journal-Position", "traceparent", *rest_of_vendor)
         kept = {name: value for name, value in self.attributes.items() if name not in optional}
-        for name in filter(self.attributes.__contains__, optional):
+        for name in optional:
+            if name not in self.attributes:
+                continue
             if fits(larger := kept | {name: self.attributes[name]}):
                 kept = larger
             elif name == "Relay-Query":
@@ -76,7 +78,7 @@ class MessageDestination:
     display_url: str
     timeout_seconds: float
     connect: Connect = field(repr=False)
-    as_http: http.HttpDestination
+    as_http: http.HttpDestination  # Builds the signed headers from which the attributes are taken.
     redactor: Redactor = field(repr=False)
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Message:

@@ -30,6 +30,8 @@ This bounds the size of the Redis stream and its pending list, so neither needs 
 
 @dataclass(frozen=True, slots=True)
 class _AnnouncedQueue:
+    """One endpoint's announced deliveries."""
+
     # An opaque value that changes each time the endpoint becomes blocked.
     block_marker: str | None
     holder: CapacityHolder
@@ -45,7 +47,8 @@ class AnnouncementTracker:
         self._queues: dict[UUID, _AnnouncedQueue] = {}
         # A tenant with fewer than `few` ids may also use the part of the limit that is kept in reserve.
         self._shares = Shares(limit, few=max(1, limit // 100))
-        # The holders, or whole standings, in which an endpoint found no space during this round.
+        # An endpoint is "starved" if it has due deliveries, but no space to announce any. These sets record whose share
+        # was full: its holder's, or its whole standing's.
         self._starved: set[CapacityHolder | EndpointStanding] = set()
         self._starved_last_round: set[CapacityHolder | EndpointStanding] = set()
 
@@ -57,12 +60,11 @@ class AnnouncementTracker:
         return endpoint in self._queues
 
     def select_new(self, scan: ReadyScan, now: float, *, stale_before: float | None = None) -> list[UUID]:
-        """Return the delivery ids to publish to the broker after this scan, grouped by endpoint, and start tracking
-        them.
+        """Return the delivery ids to publish after this scan, grouped by endpoint, and start tracking them.
 
         Ids that were published before the time `stale_before` and are still unclaimed are returned again.
         """
-        if scan.after == FIRST_ENDPOINT:
+        if scan.after == FIRST_ENDPOINT:  # A new round begins.
             self._starved_last_round, self._starved = self._starved, set()
         self._forget_drained(scan)
         return self.select_from(scan.queues, now, stale_before)
@@ -72,12 +74,16 @@ class AnnouncementTracker:
         return [delivery for queue in queues for delivery in self._select_from_queue(queue, now, stale_before)]
 
     def _select_from_queue(self, queue: ReadyQueue, now: float, stale_before: float | None) -> list[UUID]:
+        """Return one endpoint's delivery ids to publish, and track them.
+
+        Each of `queue.rows` is a delivery id with the time of its last claim.
+        """
         previous = self._pop(queue.endpoint_id)
         tracked = _still_announced(previous, queue, stale_before)
         holder = queue.holder
         limit = self._queue_limit(holder)
-        # While an endpoint is waiting for space, those that it competes with get no new announcements until their
-        # current ones are claimed. This makes the endpoints take turns.
+        # If this endpoint competes with a starved one, it gets no new announcements until its current ones are claimed.
+        # This makes the endpoints take turns.
         if previous is not None and (self._is_starved(holder) or self._is_starved(holder.standing)):
             limit = 0
         unannounced = [row for row in queue.rows if row not in tracked]
@@ -87,7 +93,8 @@ class AnnouncementTracker:
             self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, holder, tracked)
             self._shares.add(holder, len(tracked))
         elif queue.rows and previous is None:
-            self._starved.add(holder if self._shares.free(holder.standing) else holder.standing)
+            standing_has_space = self._shares.free(holder.standing) > 0
+            self._starved.add(holder if standing_has_space else holder.standing)
         return [delivery for delivery, _ in to_announce]
 
     def _is_starved(self, group: CapacityHolder | EndpointStanding) -> bool:
@@ -98,7 +105,9 @@ class AnnouncementTracker:
         headroom = self._shares.headroom(holder)
         # Half of a tenant's share is kept for its endpoints that have no announcement yet, so that slow endpoints with
         # large backlogs cannot crowd them out. One endpoint may take up to half of the free space in the other half.
-        return min(headroom, max(1, (headroom - self._shares.held(holder)) // 4))
+        # The share is `held + headroom`, so that free space is `(headroom - held) / 2`.
+        held = self._shares.held(holder)
+        return min(headroom, max(1, (headroom - held) // 4))
 
     def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
         known = self._queues.pop(endpoint, None)
@@ -136,7 +145,8 @@ def _still_announced(
 
 def _is_scanned(endpoint: UUID, scan: ReadyScan) -> bool:
     """Return whether the endpoint's id is in the range that this page of the scan covered."""
-    return scan.after < endpoint and (scan.resume_after == FIRST_ENDPOINT or endpoint <= scan.resume_after)
+    is_last_page = scan.resume_after == FIRST_ENDPOINT
+    return scan.after < endpoint and (is_last_page or endpoint <= scan.resume_after)
 
 
 def split_into_messages(deliveries: Sequence[UUID]) -> list[Sequence[UUID]]:

@@ -1,13 +1,14 @@
 """Read delivery ids from the broker and claim those deliveries. Poll the database if the broker is down or silent.
 
-A message does not give this process ownership of a delivery; only a lease does. Its deliveries tell the process which
-endpoints to claim from, subject to the usual limits. A message is acknowledged once the claims for all its deliveries
-have been committed.
+A message does not give this process ownership of a delivery; only a lease does. The ids in a message tell the process
+which endpoints to claim from, subject to the usual limits. A message is acknowledged once the claims for all its
+deliveries have been committed.
 
 If an endpoint has no free concurrency slot in this process, its delivery ids stay in memory ("held") and the claim is
 retried when a send finishes. Reading continues in the meantime, so a busy endpoint does not delay the others.
-`Rebalancer` passes excess ids on to other dispatchers. If too many remain, the oldest are acknowledged and the
-claimer keeps their endpoints instead. One tenant's backlog therefore never stops the process from reading another's.
+`Rebalancer` passes excess ids on to other dispatchers. If too many remain, the process drops the oldest ids,
+acknowledges their messages, and tells the claimer that their endpoints are due. One tenant's backlog therefore never
+stops the process from reading another's.
 """
 
 from __future__ import annotations
@@ -74,8 +75,9 @@ class ConsumerTuning:
 
 
 class HeldMessages:
-    """The broker messages that this process has read but not acknowledged, oldest first, and their unclaimed
-    deliveries.
+    """The broker messages that this process has read but not acknowledged, oldest first.
+
+    Its length is the number of their deliveries that are still unclaimed.
     """
 
     def __init__(self) -> None:
@@ -120,15 +122,14 @@ class HeldMessages:
         for delivery in requested:
             self._unclaimed.pop(delivery, None)
         self._unclaimed |= left_over
-        left = self._unclaimed.keys()
-        return self._drop(
-            [message for message, delivery_ids in self._messages.items() if left.isdisjoint(delivery_ids)]
-        )
+        unclaimed = self._unclaimed.keys()
+        finished = [message for message, delivery_ids in self._messages.items() if unclaimed.isdisjoint(delivery_ids)]
+        return self._drop(finished)
 
     def trim(self, limit: int) -> tuple[list[str], set[UUID]]:
-        """Give up the oldest deliveries that a claim has left over, until at most `limit` deliveries remain.
+        """Drop the oldest deliveries that could not be claimed, until at most `limit` remain. Keep all untried ones.
 
-        Return the ids of the messages that this finishes, and the endpoints of those deliveries.
+        Return the ids of the messages that have no delivery left, and the endpoints of the dropped deliveries.
         """
         if len(self) <= limit:
             return [], set()
@@ -142,6 +143,7 @@ class HeldMessages:
         return self.settle(excess, {}), {tried[delivery] for delivery in excess}
 
     def pop_all(self) -> tuple[list[str], list[UUID]]:
+        """Forget everything, and return the message ids and the unclaimed delivery ids."""
         messages, deliveries = list(self._messages), list(self._unclaimed)
         self._messages.clear()
         self._unclaimed.clear()
@@ -181,11 +183,12 @@ class BrokerConsumer:
         self._held = HeldMessages()
         self._rebalancer = Rebalancer(in_flight.queues)
         self._receiving: asyncio.Task[Sequence[Message]] | None = None
-        # Monotonic times. `_requested_at` is the start of the latest claim.
+        # Monotonic times. `_requested_at` is the start of the latest claim. `_retry_all_at` and `_unknown_check_at` are
+        # the times at which the next retry and the next check are due.
         self._last_message_at = self._reclaimed_at = self._requested_at = self._retry_all_at = 0.0
         self._unknown_check_at = 0.0
-        # The backoff before a retry. It doubles after each claim that gets nothing.
-        self._pause = PACE_SECONDS
+        # The wait before a retry. It doubles after each claim that gets nothing.
+        self._backoff_seconds = PACE_SECONDS
         # How many sends had finished at the start of the latest claim.
         self._finished_count = 0
 
@@ -300,6 +303,7 @@ class BrokerConsumer:
             await self._broker.acknowledge(redundant + finished)
 
     async def _reclaim(self, now: float) -> None:
+        """Take over the messages that consumers have left unacknowledged for too long."""
         stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
         await self._hold(stalled)
         is_full = len(self._held) >= self._tuning.max_held
@@ -332,7 +336,7 @@ class BrokerConsumer:
     def _retry_at(self) -> float:
         """Return when to retry the unclaimed deliveries. The backoff is skipped if a send has finished."""
         has_send_finished = self._in_flight.finished_count != self._finished_count
-        return self._requested_at + (PACE_SECONDS if has_send_finished else self._pause)
+        return self._requested_at + (PACE_SECONDS if has_send_finished else self._backoff_seconds)
 
     def _ids_to_claim(self, now: float) -> list[UUID]:
         """Return the newly read deliveries, plus earlier unclaimed deliveries that are due for another try."""
@@ -346,10 +350,14 @@ class BrokerConsumer:
         return requested[:limit]
 
     async def _claim(self, requested: Sequence[UUID], requested_at: float) -> None:
+        """Run one claim, pass surplus ids to other dispatchers, and acknowledge the messages that are done."""
         self._requested_at, self._finished_count = requested_at, self._in_flight.finished_count
         claim, left_over = await self._claimer.claim_announced(requested)
         done = self._held.settle(requested, left_over)
-        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.retry_all_seconds)
+        if claim.deliveries:
+            self._backoff_seconds = PACE_SECONDS
+        else:
+            self._backoff_seconds = min(2 * self._backoff_seconds, self._tuning.retry_all_seconds)
         if surplus := self._rebalancer.select_surplus(self._held.left_over(), requested_at):
             # Announce the surplus before forgetting it. If announcing fails, its messages can still be reclaimed.
             await self._broker.announce(split_into_messages(surplus))
@@ -385,8 +393,8 @@ class BrokerConsumer:
         """Return the task that is reading from the broker, starting one if needed."""
         if self._receiving is None:
             # Reading only as fast as this process sends would leave other tenants' messages behind a backlog.
-            is_shared = self._in_flight.slots.has_several_tenants
-            wanted_ids = self._tuning.max_held if is_shared else self._claimer.capacity
+            has_several_tenants = self._in_flight.slots.has_several_tenants
+            wanted_ids = self._tuning.max_held if has_several_tenants else self._claimer.capacity
             count = max(1, wanted_ids // MAX_IDS_PER_MESSAGE)
             self._receiving = asyncio.ensure_future(
                 self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)

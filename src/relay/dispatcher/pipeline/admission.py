@@ -57,7 +57,6 @@ class Admission:
         """Send the claimed deliveries that may be sent, and release the rest.
 
         `requested_at` is the monotonic time at which the claim was requested.
-
         `holders` says whose share of the concurrency slots each endpoint uses.
         """
         claimed_at = self._runtime.monotonic()
@@ -71,7 +70,7 @@ class Admission:
         except Exception:
             self._release(claim.deliveries, HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
             raise
-        except BaseException:
+        except BaseException:  # Such as a cancellation at shutdown.
             self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
             raise
         admitted: list[InFlightDelivery] = []
@@ -87,14 +86,14 @@ class Admission:
                         lease_seconds=self._lease_seconds,
                     )
                 )
-            else:
+            else:  # The cache returned the reason why the endpoint cannot be loaded.
                 self._executor.failures.add(delivery, endpoint, endpoint.reason, endpoint.error)
         for in_flight in admitted:
             is_large = in_flight.claimed.id in claim.large
             self._executor.in_flight.admit(in_flight, holders[in_flight.claimed.endpoint_id], is_large=is_large)
         # A suspect endpoint has not responded lately, so it gets one send at a time.
         self._executor.in_flight.queues.mark_suspect(claim.suspect, claimed_at)
-        if claim.starts_from_demand:
+        if claim.starts_from_demand:  # These are the healthy endpoints with `adaptive_concurrency`.
             self._executor.in_flight.queues.grant_credit(_event_ages(claim))
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
         if scripted := [in_flight for in_flight in admitted if in_flight.endpoint.scripted is not None]:
@@ -143,6 +142,7 @@ def _event_ages(claim: Claim) -> dict[UUID, list[float]]:
 
 
 def _unconfirmed(claim: Claim, sendable: Sequence[ClaimedDelivery]) -> Sequence[ClaimedDelivery]:
+    """Return the claimed deliveries whose events have not reached the quorum yet."""
     if len(sendable) == len(claim.deliveries):
         return ()
     sendable_ids = {delivery.id for delivery in sendable}

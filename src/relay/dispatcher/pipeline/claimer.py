@@ -1,15 +1,17 @@
 """Claim due deliveries as soon as there are concurrency slots for them.
 
-Endpoints wait in the `ClaimRotation` for a "turn", which is a visit by a claim. They join it when a gateway reports new
-deliveries for them, or when the `Scanner` finds them in the database. Each claim follows a `ClaimPlan`, which says
-how many deliveries to take from each endpoint. A `ClaimAllowance` adds the endpoints' concurrency limits.
+An endpoint gets a "turn" when a claim includes it, and waits for that in the `ClaimRotation`. It joins the rotation
+when its new deliveries are announced, or when the `Scanner` finds them. The scanner reads the database one page of
+endpoints at a time. A new endpoint is first "identified": the claimer looks up its tenant and health.
 
-At light load, each announcement gets its own claim at once. As the load rises, claims are spaced further apart, so that
-each takes more deliveries.
+Each claim follows a `ClaimPlan`, which says how many deliveries to take from each endpoint. A `ClaimAllowance` adds the
+endpoints' concurrency limits. At light load, each announcement gets its own claim at once. As the load rises, claims
+are spaced further apart, so that each takes more deliveries.
 
 An idle claimer can "offer" its next claim to a gateway in the same process. The gateway then leases an event's
 deliveries in the statement that stores the event (the "append"). The claimer runs no other claim until the append ends
-or the offer expires, so the planned slots need no reservation. It releases leases that arrive after that.
+or the offer expires, so the planned slots need no reservation. If the append ends after the offer has expired, the
+claimer releases the append's leases.
 """
 
 from __future__ import annotations
@@ -50,7 +52,7 @@ LARGE_CLAIM = 32
 """A claim of this many deliveries is worth its fixed cost, so the next one needs no pause if deliveries remain."""
 
 CLAIM_TO_SCAN_RATIO, MAX_PAGE_PAUSE_SECONDS = 9, 0.1
-"""While endpoints wait for a turn, a scan pauses after each page for this multiple of its duration, up to a maximum."""
+"""While endpoints wait for a turn, a scan pauses for this multiple of each page's query time, up to the maximum."""
 
 DELAYED_SECONDS = 0.5
 """How long an endpoint waits for a free slot before the database records the wait, and how often that is checked."""
@@ -112,7 +114,7 @@ class Claimer:
         self._config = config
         self._runtime = runtime
         self._emit = emit
-        self._scan_paused_until = self._delays_marked_at = self._identify_at = 0.0
+        self._scan_paused_until = self._delays_marked_at = self._next_identify_at = 0.0
         self.is_idle = False
         """Whether the loop is waiting for deliveries, and so has no use for a free slot."""
         self.is_waiting_for_capacity = False
@@ -157,6 +159,7 @@ class Claimer:
         )
 
     def _close_offer(self, offer: _OpenOffer) -> None:
+        """Handle the end of an append. If its offer was withdrawn, release the leases that it took."""
         offer.is_closed = True
         if offer is self._offer:
             self._wakeup.notify()
@@ -164,6 +167,7 @@ class Claimer:
             self._admission.release_claim(offer.claim, HandBackReason.LOCAL)
 
     def _withdraw_offer(self, reason: HandBackReason) -> None:
+        """Give up the open offer, if any. If its append is still running, `_close_offer` releases the leases later."""
         offer, self._offer = self._offer, None
         if offer is not None and offer.is_closed:
             self._admission.release_claim(offer.claim, reason)
@@ -195,8 +199,8 @@ class Claimer:
             started = self._runtime.monotonic()
             if plan.max_deliveries:
                 is_behind = len(plan.max_deliveries) >= LARGE_CLAIM and bool(self._rotation.turns)
-                # Keeping the claim in a variable would keep its payloads in memory.
-                paused_until = started + self._pause_after(await self._take_turns(plan), is_behind=is_behind)
+                # The claim is not assigned to a variable, which would keep its payloads in memory.
+                paused_until = started + self._pause_after(await self._run_plan(plan), is_behind=is_behind)
             if not should_continue():
                 return
             if not self._rotation.is_active:
@@ -208,7 +212,7 @@ class Claimer:
     async def poll(self) -> Claim:
         """Scan the next page of the queue, and run one claim."""
         await self._scan()
-        return await self._take_turns(await self._plan(SCAN_SIZE))
+        return await self._run_plan(await self._plan(SCAN_SIZE))
 
     async def claim_announced(self, announced: Sequence[UUID]) -> tuple[Claim, dict[UUID, UUID]]:
         """Give a turn to the endpoints of deliveries that were read from the broker, and run one claim.
@@ -218,12 +222,13 @@ class Claimer:
         due = await self._queue.scans.locate(announced) if announced else {}
         now = self._runtime.monotonic()
         self._rotation.add(due, now)
-        if due and now >= self._identify_at:
-            # Without scans, nothing else would reveal a second tenant or other dispatchers' results.
-            self._identify_at = now + self._config.poll_seconds
+        if due and now >= self._next_identify_at:
+            # The broker replaces the scans, so only this lookup finds a second tenant, or a change in an endpoint's
+            # health that another dispatcher recorded.
+            self._next_identify_at = now + self._config.poll_seconds
             await self._identify(list(due))
         plan = await self._plan(SCAN_SIZE)
-        claim = await self._take_turns(plan, retried_by_caller=due)
+        claim = await self._run_plan(plan, retried_by_caller=due)
         left_over = claim.left_over(due)
         for endpoint, deliveries in due.items():
             if endpoint not in plan.max_deliveries:  # It is still waiting for its turn.
@@ -236,7 +241,7 @@ class Claimer:
         return self._rotation.is_active or self._rotation.next_timer < math.inf
 
     def has_turn(self, endpoint: UUID) -> bool:
-        """Return whether the endpoint will be visited as soon as its tenant's share allows."""
+        """Return whether the endpoint will get its turn as soon as its tenant's share allows."""
         return endpoint in self._rotation.turns
 
     async def count_unknown(self, announced: Sequence[UUID]) -> int:
@@ -259,7 +264,11 @@ class Claimer:
         return self._next_page_at() <= self._runtime.monotonic()
 
     def _next_page_at(self) -> float:
-        # The scan does not wait for the endpoints that it found, because other tenants' may be on later pages.
+        """Return when to scan the next page, or infinity while the rotation is full.
+
+        The scan does not wait until the endpoints that it found have had their turns, because later pages may hold
+        other tenants' endpoints.
+        """
         if not self._rotation.wants_page:
             return math.inf
         return max(self._scanner.next_page_at, self._scan_paused_until if self._rotation.turns else 0.0)
@@ -268,6 +277,7 @@ class Claimer:
         return min(self._rotation.next_timer, self._next_page_at(), self._scan_requests.scheduled_at)
 
     async def _wait_for_work(self) -> None:
+        """Wait while no endpoint needs a claim. The claimer makes offers only during this wait."""
         self.is_idle = True
         try:
             await self._wakeup.wait(self._next_work_at() - self._runtime.monotonic())
@@ -286,6 +296,7 @@ class Claimer:
             await self._wakeup.wait(next_at - now)
 
     async def _wait_while_full(self, timeout: float, *, since: float) -> None:
+        """Wait for a wakeup while this process has no capacity, and report the time waited from `since`."""
         self.is_waiting_for_capacity = True
         try:
             await self._wakeup.wait(timeout)
@@ -307,11 +318,11 @@ class Claimer:
         ownership = await self._queue.scans.identify(endpoints)
         self._rotation.identify(endpoints, ownership, self._runtime.monotonic())
 
-    async def _plan(self, visits: int) -> ClaimPlan:
+    async def _plan(self, max_endpoints: int) -> ClaimPlan:
         await self._mark_delays()
         if endpoints := self._rotation.unidentified():
             await self._identify(endpoints)
-        return self._rotation.take(visits, self.batch, self._runtime.monotonic())
+        return self._rotation.take(max_endpoints, self.batch, self._runtime.monotonic())
 
     async def _mark_delays(self) -> None:
         """Record in the database which endpoints are waiting for this process's capacity."""
@@ -321,11 +332,12 @@ class Claimer:
             if endpoints := self._rotation.pop_delayed(now - DELAYED_SECONDS):
                 await self._queue.claims.mark_capacity_waits(endpoints)
 
-    async def _take_turns(self, plan: ClaimPlan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
-        """Run the planned claim, and return the endpoints that have more deliveries to the rotation."""
+    async def _run_plan(self, plan: ClaimPlan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
+        """Run the planned claim. Endpoints with deliveries left rejoin the rotation, unless `retried_by_caller`."""
         started = self._runtime.monotonic()
         allowance = self._in_flight.queues.allowance(plan.max_deliveries, started)
-        if self._rotation.end_refills(plan.max_deliveries):
+        has_waited_for_rate_limit = self._rotation.end_refills(plan.max_deliveries)
+        if has_waited_for_rate_limit:
             allowance = replace(allowance, is_rate_limited=True)
         claim = await self._claim(plan, allowance)
         self._note_payload_sizes(plan, claim)
@@ -354,6 +366,7 @@ class Claimer:
         return claim
 
     async def _start(self, claim: Claim, plan: ClaimPlan, requested_at: float) -> None:
+        """Report a finished claim, and pass its deliveries on to be sent."""
         duration = self._runtime.monotonic() - requested_at
         self._admission.settle_unread(claim)
         self._emit_blocked(claim)
@@ -422,11 +435,15 @@ class Claimer:
 
     @property
     def capacity(self) -> int:
-        """How many more outcomes this process can buffer: one per slot, and one batch that is being written."""
+        """How many more outcomes this process can buffer: one per slot, and one batch that is being written.
+
+        Outcomes that are postponed because their endpoint is locked do not use up this capacity.
+        """
         return self._in_flight.slots.free() + self._config.batch - self._recorder.unwritten + self._recorder.postponed
 
     @property
     def batch(self) -> int:
+        """The maximum number of deliveries in the next claim."""
         return max(1, min(self._config.batch, self.capacity))
 
     async def wait_for_capacity(self, *, slots: int = 0) -> None:

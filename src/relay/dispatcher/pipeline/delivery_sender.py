@@ -135,7 +135,7 @@ class DeliverySender:
     def _start_grace(self, delivery: InFlightDelivery, seconds: float) -> None:
         """Give an overdue attempt `GRACE_SECONDS` more.
 
-        New attempts get a new connector, because a timeout would drop this one's connections.
+        If its connector has connections, a timeout would drop them. New attempts therefore get a new connector.
         """
         attempt = self._attempts[delivery]
         if attempt.entry.count_connections():
@@ -144,6 +144,7 @@ class DeliverySender:
         self._attempts[delivery] = attempt._replace(timer=timer)
 
     def _time_out(self, delivery: InFlightDelivery, seconds: float) -> None:
+        """Abort an overdue attempt, and the attempts that share its connector's connections."""
         if self._clock() - self._attempts[delivery].started_at > seconds + GRACE_SECONDS + STALL_SECONDS:
             result = failed(ErrorClass.CUT_SHORT, "the attempt timed out while the Relay process was unresponsive")
         else:
@@ -182,6 +183,7 @@ class DeliverySender:
             self._on_results(completed)
 
     async def _request(self, request: OutboundRequest) -> SendResult:
+        """Send an HTTP request for a connector, such as a request for an OAuth2 token."""
         if self._pool.shutdown.is_set():
             return SendResult(error_class=ErrorClass.LOCAL, detail="Relay shut down before the request was sent")
         future: asyncio.Future[SendResult] = asyncio.get_running_loop().create_future()

@@ -35,9 +35,9 @@ def report_attempts(
     emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
     if recorded.lost:
         _report_lost_leases(batch, recorded, emit)
-    closed = [*recorded.closed.values()]
-    for outcome in set(closed):
-        emit(ReceiptsClosed(outcome, closed.count(outcome)))
+    receipt_outcomes = [*recorded.closed.values()]
+    for receipt_outcome in set(receipt_outcomes):
+        emit(ReceiptsClosed(receipt_outcome, receipt_outcomes.count(receipt_outcome)))
 
 
 def _report_lost_leases(batch: list[PendingOutcome], recorded: RecordResult, emit: Listener) -> None:
@@ -71,7 +71,7 @@ def report_failures_and_changes(
     for (endpoint, reason, is_customer), count in dead_letters.items():
         # An internal error is Relay's fault, even on a customer's endpoint.
         is_customers_fault = is_customer and reason is not DeadReason.INTERNAL_ERROR
-        emit(DeadLettered(endpoint, reason, count, (), is_customers_fault))
+        emit(DeadLettered(endpoint, reason, count, is_customer=is_customers_fault))
     _report_endpoint_changes(batch, recorded, emit, wakeup)
 
 

@@ -24,10 +24,12 @@ MIN_BUDGET_PAYLOADS = 8
 class Payloads:
     """The large payloads of the deliveries in flight, by receipt id. They can exceed the budget by one payload.
 
-    Each holder that uses a payload is charged for it once. A script's output is not shared, so its key is its delivery.
+    Each holder that uses a payload is charged for it once. Deliveries do not share a script's output, so it is stored
+    by delivery instead of by receipt id.
     """
 
     def __init__(self, budget_bytes: int) -> None:
+        # A holder with fewer than `few` bytes may use the reserve.
         self.shares = Shares(budget_bytes, few=max(1, budget_bytes // 32))
         # Each payload's content, and how many deliveries of each holder use it.
         self._held: dict[Hashable, tuple[bytes, Counter[CapacityHolder]]] = {}

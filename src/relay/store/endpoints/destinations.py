@@ -17,9 +17,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import reduced_concurrency
 from relay.domain.delivery.vendor_retries import endpoint_policy, with_vendor_policy
 from relay.domain.endpoints.config import BreakerHolds
-from relay.domain.endpoints.credentials import (
-    restore_credentials,
-)
+from relay.domain.endpoints.credentials import restore_credentials
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.handlers import HandlerDefaults, policy_for_tests
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
@@ -67,8 +65,8 @@ class Destinations:
         rows = await self._database.fetch("destinations", list(endpoint_ids))
         if self._handler_defaults and await self._complete_handlers(self._handler_defaults, rows):
             rows = await self._database.fetch("destinations", list(endpoint_ids))
-        handlers = {row["id"]: row["source"] for row in rows if row["sign_as_vendor"]}
-        sources = await self.signing_sources(handlers) if handlers else {}
+        handler_sources = {row["id"]: row["source"] for row in rows if row["sign_as_vendor"]}
+        sources = await self.signing_sources(handler_sources) if handler_sources else {}
         return {row["id"]: self._destination_or_error(row, sources.get(row["id"])) for row in rows}
 
     async def _complete_handlers(self, defaults: HandlerDefaults, rows: Sequence[asyncpg.Record]) -> bool:
@@ -76,8 +74,8 @@ class Destinations:
         store = HandlerStore(self._database)
         has_upgraded = False
         for row in rows:
-            lacks_rules = row["timeout_seconds"] is None or row["retry"] is None
-            if row["source"] and lacks_rules and await store.upgrade(defaults, row["id"]):
+            lacks_options = row["timeout_seconds"] is None or row["retry"] is None
+            if row["source"] and lacks_options and await store.upgrade(defaults, row["id"]):
                 has_upgraded = True
         return has_upgraded
 
@@ -86,12 +84,12 @@ class Destinations:
         rows = await self._database.fetch("signing_sources", list(handlers), list(handlers.values()))
         return {
             row["id"]: SigningSource(
-                row["source"],
-                row["provider"] and _vendor_options(row["provider"], row["options"]),
-                self._decrypt_optional(row["secret_id"], row["ciphertext"]),
-                self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
-                row["provider_since"],
-                row["is_removed"],
+                name=row["source"],
+                options=row["provider"] and _vendor_options(row["provider"], row["options"]),
+                secret=self._decrypt_optional(row["secret_id"], row["ciphertext"]),
+                previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
+                provider_since=row["provider_since"],
+                is_removed=row["is_removed"],
                 replaced_at=row["replaced_at"],
                 has_orphaned_copy=row["has_orphaned_copy"],
                 token_key=readable_secret(self._vault, row["token_key_ciphertext"]),
@@ -144,6 +142,12 @@ class Destinations:
             config = restore_credentials(config, decrypt_credentials(self._vault, row["config_ciphertext"]))
         timeout = config.timeout_seconds
         retry = endpoint_policy(self._default_retry, config)
+        organization = row["organization"]
+        if organization:
+            organization = sys.intern(organization)  # Its customers' endpoints share one string, to save memory.
+        role_external_id = row["external_id"]  # The ID with which Relay assumes a cloud role.
+        if role_external_id:
+            role_external_id = external_id(role_external_id, by_customer=has_customer_credentials(config))
         return Destination(
             endpoint_id=row["id"],
             tenant=row["tenant"],
@@ -169,7 +173,7 @@ class Destinations:
             tls=config.tls,
             oauth2=config.oauth2,
             credentials=config.credentials,
-            organization=row["organization"] and sys.intern(row["organization"]),
+            organization=organization,
             public_only=config.public_only,
             portal_fields=config.portal_fields,
             svix_id=config.svix_id,
@@ -178,11 +182,11 @@ class Destinations:
             hmac=config.hmac,
             event_id_header=config.event_id_header,
             event_type_header=config.event_type_header,
-            external_id=row["external_id"]
-            and external_id(row["external_id"], by_customer=has_customer_credentials(config)),
+            external_id=role_external_id,
             transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,
             had_script=row["transformation_revision"] > 0,
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
+            # The concurrency limits while the receiver is failing: for ordinary events, and for a vendor's.
             failing_limit=1 if config.breaker_holds is BreakerHolds.ALL else reduced_concurrency(config.max_in_flight),
             vendor_failing_limit=reduced_concurrency(config.max_in_flight),
             rate_per_second=config.rate_per_second,

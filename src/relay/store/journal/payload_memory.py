@@ -29,11 +29,13 @@ LARGE_BYTES = 1024 * 1024
 
 WAIT_SECONDS = 10.0
 CLAIM_WAIT_SECONDS = 0.1
+"""How long to wait for a turn. A dispatcher's claim has the shorter limit."""
+
 HOLD_SECONDS = 30.0
 """After this time, a turn ends, and an unsent response can be aborted if a read needs its memory."""
 
 SANDBOX_WEIGHT = 8
-"""A sandbox builds the whole document, so its turn counts this many times."""
+"""A sandbox builds the whole document in memory, so it reserves this multiple of the payload's size."""
 
 _NO_TURN = nullcontext()
 
@@ -48,7 +50,7 @@ class _Unsent(NamedTuple):
 
 
 class PayloadMemory:
-    """A budget for turns, and an equal one for unsent responses. One payload alone may exceed each."""
+    """A budget for turns, and an equal one for unsent responses. A single payload may exceed either one."""
 
     def __init__(self, limit: int, wait_seconds: float = WAIT_SECONDS, hold_seconds: float = HOLD_SECONDS) -> None:
         self.hold_seconds = hold_seconds
@@ -57,7 +59,7 @@ class PayloadMemory:
         self._wait_seconds = wait_seconds
         self._used = 0  # The bytes of all current turns.
         self._waiting_first = 0  # The number of callers in `acquire_first`.
-        self._next = FairLock()
+        self._line = FairLock()  # Its holder is next in line for a turn.
         self._freed = asyncio.Event()
 
     async def acquire(self, tenant: str, size: int, *, is_read: bool) -> None:
@@ -65,12 +67,13 @@ class PayloadMemory:
         try:
             async with asyncio.timeout(self._wait_seconds):
                 while True:
-                    async with self._next.hold(tenant):
+                    async with self._line.hold(tenant):
                         while self._waiting_first or not self._fits(size):
                             await self._until_freed()
                         if not is_read or self._admit_response(tenant, size):
                             self._used += size
                             return
+                    # The response would not fit. Wait outside the line, so that other work can go ahead.
                     await self._until_freed()
         except TimeoutError:
             raise PayloadMemoryFull("other work holds the memory for large payloads") from None
@@ -104,7 +107,7 @@ class PayloadMemory:
         await self._freed.wait()
 
     def _admit_response(self, tenant: str, size: int) -> bool:
-        """Return whether another response fits, after aborting old ones if necessary."""
+        """Return whether another response fits. To make space, abort those that have waited for `hold_seconds`."""
         while True:
             own = [reservation for reservation, unsent in self.unsent.items() if unsent.tenant == tenant]
             if own and self._unsent_bytes(own) + size > self._limit:
@@ -123,6 +126,7 @@ class PayloadMemory:
 
 @lru_cache(maxsize=1)
 def _shared_memory(_loop: asyncio.AbstractEventLoop) -> PayloadMemory:
+    """Return the budget of the running event loop. The argument serves only as the cache key."""
     return PayloadMemory(usable_memory() // 16)
 
 
@@ -135,18 +139,17 @@ class Reservation:
         self.size = 0
         self._memory = memory or _shared_memory(asyncio.get_running_loop())
         self._tenant = ""
-        self._expiry: asyncio.TimerHandle | None = None
+        self._expiry: asyncio.TimerHandle | None = None  # Ends the turn. It is None while there is no turn.
 
     async def grow(self, tenant: str, size: int, *, is_read: bool = True) -> None:
         """Replace the reservation with one of `size` bytes, unless the payload is small or already covered."""
         if size > max(self.size, LARGE_BYTES):
-            self.release()  # Two requests that kept their memory could wait for each other.
+            self.release()  # Otherwise, two growing reservations could wait for each other's memory.
             await self._memory.acquire(tenant, size, is_read=is_read)
             self.size += size
             self._tenant = tenant
-            self._expiry = self._expiry or asyncio.get_running_loop().call_later(
-                self._memory.hold_seconds, self.release
-            )
+            if self._expiry is None:
+                self._expiry = asyncio.get_running_loop().call_later(self._memory.hold_seconds, self.release)
 
     def release(self) -> None:
         if self._expiry is not None:

@@ -34,11 +34,11 @@ class PulledDelivery(NamedTuple):
     source: str
     content_type: str
     payload: bytes
-    forwarded: dict[str, str]
+    forwarded: dict[str, str]  # The headers that were stored with the event.
 
 
 def _pulled(row: asyncpg.Record) -> PulledDelivery:
-    *columns, forwarded, _ = row
+    *columns, forwarded, _size = row
     return PulledDelivery._make([*columns, dict(msgspec.json.decode(forwarded or "[]"))])
 
 
@@ -67,7 +67,8 @@ class PullQueue:
         fetch = partial(
             self._database.fetch, "lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after
         )
-        # The last argument limits the first payload. If that is larger, a row without an ID gives its size instead.
+        # `fetch` takes a size limit for the first payload. If that payload is larger, nothing is leased, and one row
+        # without an ID gives its size. Reserve that much memory, and try again.
         rows = await fetch(max_bytes)
         while rows and rows[0]["id"] is None:
             await payload_memory.reserve(tenant, rows[0]["bytes"])
@@ -78,7 +79,7 @@ class PullQueue:
         return [_pulled(row) for row in rows if row["event_id"] is not None], missing
 
     async def release_ordered(self) -> ParkedReleaseResult:
-        """Make the ordered deliveries due whose turn has come, without waiting for a dispatcher to do so."""
+        """Make each ordered delivery due if its turn has come, without waiting for a dispatcher to do so."""
         return await OrderingStore(self._database).release()
 
     async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:

@@ -58,14 +58,18 @@ class HttpDestination:
     signer: Signer
     overlap_signer: Signer
     timeout_seconds: float
+    # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
     silence_seconds: float
     redactor: Redactor = field(repr=False)
     traces: bool = False
     # A custom `Content-Type` header, which replaces the event's.
     content_type: str | None = None
     options: RequestOptions | None = None
+    # Whether only public addresses are allowed, because a customer chose the URL.
     public_only: bool = False
+    # Signs a request as the vendor would have.
     handler: Handler | None = None
+    # Adds the endpoint's custom `hmac` signature and event headers.
     own_format: OwnFormat | None = None
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
@@ -77,13 +81,13 @@ class HttpDestination:
             is_rotating = self.signer_for(claimed) is not self.signer
             return self.own_format.apply(request, claimed, self.static_headers, timestamp, is_rotating=is_rotating)
         content_type = ("Content-Type", self.content_type or encode_header_value(claimed.content_type))
-        signed = self.handler.sign(claimed, self.url, (content_type, *self.static_headers), timestamp)
-        if signed is None:
+        as_vendor = self.handler.sign(claimed, self.url, (content_type, *self.static_headers), timestamp)
+        if as_vendor is None:  # The endpoint's own test event has no vendor's request.
             return build(claimed, self, timestamp=timestamp, entropy=entropy)
-        if signed.body is not claimed.payload:
-            claimed = claimed._replace(payload=signed.body, payload_sha256=sha256(signed.body).digest())
-        own = build(claimed, self, timestamp=timestamp, entropy=entropy)
-        return self.handler.combine(own, signed, self.signer_for(claimed), self.static_headers)
+        if as_vendor.body is not claimed.payload:  # Signing can update a timestamp in the body.
+            claimed = claimed._replace(payload=as_vendor.body, payload_sha256=sha256(as_vendor.body).digest())
+        as_relay = build(claimed, self, timestamp=timestamp, entropy=entropy)
+        return self.handler.combine(as_relay, as_vendor, self.signer_for(claimed), self.static_headers)
 
     def signer_for(self, claimed: ClaimedDelivery) -> Signer:
         # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
@@ -115,7 +119,7 @@ def prepare(
     destination = with_source_secrets(destination)
     secrets = (destination.secret,)
     endpoint_id = signed_endpoint_id(destination.signature, destination.endpoint_id, destination.svix_id)
-    is_imported = destination.hmac is not None
+    is_imported = destination.hmac is not None  # A custom `hmac` format allows a free-form secret.
     signer = create_signer(destination.signature, secrets, endpoint_id, is_imported=is_imported)
     overlap_signer = signer
     if destination.previous_secret is not None:
@@ -127,7 +131,7 @@ def prepare(
     for name, value in destination.headers:
         headers[name.lower()] = (name, value)
     content_type = headers.pop("content-type", None)
-    is_plain = destination.method is HttpMethod.POST and destination.tls is None
+    has_default_options = destination.method is HttpMethod.POST and destination.tls is None
     return HttpDestination(
         revision=destination.revision,
         url=destination.url,
@@ -140,7 +144,7 @@ def prepare(
         redactor=build_redactor(destination),
         traces=traces,
         content_type=None if content_type is None else content_type[1],
-        options=None if is_plain else RequestOptions(destination.method, destination.tls),
+        options=None if has_default_options else RequestOptions(destination.method, destination.tls),
         public_only=destination.public_only,
         own_format=OwnFormat.of(destination),
         handler=Handler.of(destination, user_agent),
@@ -154,6 +158,7 @@ def _default_headers(user_agent: str) -> Headers:
 
 
 def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+    """Build a request with Relay's standard headers, signed with the endpoint's own secret."""
     signer = prepared.signer_for(claimed)
     signed_id = claimed.receipt_id if signer.profile is SignatureProfile.SVIX else claimed.id
     event_name, static_headers = claimed.type, prepared.static_headers
@@ -216,6 +221,6 @@ def _forwarded_headers(forwarded: Headers, entropy: bytes, prepared: HttpDestina
             if COMPRESSION.search(value):
                 headers.append(("Content-Encoding", value))
     if from_vendor := vendor_headers(forwarded):
-        own = {name.lower() for name, _ in prepared.static_headers} | SIGNATURE_HEADERS[prepared.signer.profile]
-        headers += [(name, encode_header_value(value)) for name, value in from_vendor.items() if name not in own]
+        taken = {name.lower() for name, _ in prepared.static_headers} | SIGNATURE_HEADERS[prepared.signer.profile]
+        headers += [(name, encode_header_value(value)) for name, value in from_vendor.items() if name not in taken]
     return tuple(headers)
