@@ -4,7 +4,8 @@ A URL with a path of plain words and no query values stays as it is, so that the
 other may hold a token, which can span several segments. Its path is therefore masked from the first unconventional
 segment to the end: `https://example.com/hooks/a8Xk2/b` becomes `https://example.com/hooks/***`.
 
-Release 0.4.0 masked every URL in that way, so a new export needs no variable that an old one did not need.
+Release 0.4.0 masked every URL in that way. A new export therefore masks no URL that an old one left readable, and needs
+no additional variables.
 """
 
 from __future__ import annotations

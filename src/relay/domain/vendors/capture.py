@@ -40,6 +40,7 @@ _OF_EVERY_REQUEST = frozenset({"accept-encoding", "connection", "content-length"
 _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
 
+# The start of a JSON Web Token, such as "eyJhbGciOiJIUzI1NiJ9.".
 _JWT = re.compile(r"eyJ[\w-]+\.")
 # A digest in hex or base64 with an optional label, such as "sha256=9f86d0...".
 _BODY_SIGNATURE = re.compile(r"(?P<prefix>[\w-]{1,20}=)?(?P<digest>[A-Za-z0-9+/]{27,128}={0,2})")
@@ -60,13 +61,14 @@ def original_of_test(options: VendorOptions, request: VendorRequest) -> Original
 
 
 def capture_unsigned(options: VendorOptions, request: VendorRequest) -> OriginalRequest:
-    return _capture_headers(options, request, (), ())
+    return _capture_headers(options, request, skipped=(), secrets=())
 
 
 def capture(
     options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
 ) -> OriginalRequest:
     """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
+    # The request may also have valid signatures of the vendor's other schemes.
     verified, recomputable_headers = [], []
     for candidate in options.schemes:
         if candidate is scheme or _verifies(candidate, request, secret, now):
@@ -75,7 +77,7 @@ def capture(
                 recomputable_headers.append(candidate.header)
     # A saved secret can be a list, with a part for each of the vendor's accounts.
     all_parts: list[str] = []
-    account_secrets: list[str] = []
+    account_secrets: list[str] = []  # The parts of the first such list that contains `secret`.
     for saved in active:
         parts = options.provider.secret_parts(saved.expose())
         all_parts += parts
@@ -86,6 +88,7 @@ def capture(
     opaque_signatures = tuple(
         (name, value) for name, value in original.opaque_signatures if name not in body_signatures
     )
+    # Record which accounts signed, so that a handler's request is signed with the same accounts' secrets.
     accounts = []
     for part in account_secrets:
         has_signed = part == secret or _verifies(scheme, request, part, now)
@@ -103,16 +106,16 @@ def capture(
 
 def _verifies(scheme: Scheme, request: VendorRequest, secret: str, now: float) -> bool:
     is_present = 0 < len(request.header(scheme.header)) <= MAX_SIGNATURE_HEADER_BYTES
-    return is_present and scheme.verify(request, secret, now) is None
+    return is_present and scheme.verify(request, secret, now) is None  # `verify` returns a rejection, or None.
 
 
 def _capture_headers(
     options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
 ) -> OriginalRequest:
     """Choose the headers to keep. Leave out those named in `skipped`, and those that reveal any of the `secrets`."""
-    url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]
+    url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]  # The last segment of the path.
     searched = [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
-    # The headers that the source's provider or options name.
+    # The kinds of the headers that the source's provider or options name. A `PROOF` is a signature or a digest.
     declared = options.declared_headers
     candidates = []
     for name, value in request.text_headers():
@@ -149,7 +152,7 @@ def _capture_headers(
 
 
 def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[str, ...]:
-    """Return those of the lowercase `names` that arrived with unusual capitals, as they were spelled."""
+    """Return the original spelling of each header in `names` that arrived with unusual capitalization."""
     if not names:
         return ()
     arrived = by_lowercase(name.decode("latin-1") for name in request.header_names)
@@ -171,7 +174,10 @@ def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
 
 
 def _find_body_signatures(original: OriginalRequest, body: bytes, secret: str) -> dict[str, BodySignature]:
-    """Find the signatures that Relay can compute after all. This hashes the body at most once for each algorithm."""
+    """Find the opaque signatures that are only an HMAC of the body under `secret`, so Relay can compute them again.
+
+    This hashes the body at most once for each algorithm.
+    """
     digests: dict[str, bytes] = {}
     signatures = {}
     for name, value in original.opaque_signatures:

@@ -32,6 +32,7 @@ HEADERS_OMITTED = ("relay-headers-omitted", "true")
 
 # Some frameworks let this query parameter replace the HTTP method, so it is never passed on.
 _METHOD_OVERRIDE = "_method"
+# A character that a query string cannot contain, such as a space, or a `%` without two hex digits after it.
 _NOT_IN_A_QUERY = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 
 
@@ -52,14 +53,15 @@ class SigningSource:
     options: VendorOptions | None
     secret: Secret | None
     previous_secret: Secret | None = None
-    # Until then, the name belonged to an application or another provider.
+    # Before this time, the source's name belonged to an application or to another provider.
     provider_since: datetime | None = None
     is_removed: bool = False
     # Whether requests are only shown, so that their signatures and credentials are masked.
     is_masked: bool = False
-    # Earlier events were accepted with another account's secret: a deleted source's, or a restricted customer's.
+    # Events before this time were accepted with another account's secret: that of a deleted source or of a
+    # restricted customer.
     replaced_at: datetime | None = None
-    # Whether the handler's own secret is an earlier source's, and this source has none that can replace it.
+    # Whether the handler's own secret was copied from an earlier source, and this source has no secret to replace it.
     has_orphaned_copy: bool = False
     # Decrypts the stored headers that hold a credential.
     token_key: Secret | None = None
@@ -107,7 +109,8 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     if original.provider != options.provider.name:
         raise CannotSign("the event came from an earlier source with the same name, but another provider")
     keys = _select_secrets(options, original, secrets)
-    schemes = _select_schemes(options, original, keys[0], [*dict(forwarded), *dict(original.headers)]) if keys else []
+    stored_names = [*dict(forwarded), *dict(original.headers)]
+    schemes = _select_schemes(options, original, keys[0], stored_names) if keys else []
     url = _with_query(url, dict(forwarded).get(QUERY_HEADER, ""))
 
     # Collect the vendor's headers that are passed on.
@@ -117,35 +120,41 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     if original.has_omitted_headers:
         passed.update([HEADERS_OMITTED])
 
-    # Sign the request as it will be sent.
+    # Sign the request as it will be sent. "Opaque" signatures are those that only the vendor can compute.
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
     sent |= {name.lower(): value for name, value in headers} | passed
     is_same_body = original.opaque_signatures and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
     opaque_signatures = dict(original.opaque_signatures) if is_same_body else {}
-    pairs = [(name.encode(), value.encode()) for name, value in (sent | opaque_signatures).items()]
-    for scheme in schemes:
-        url, body = scheme.refresh(VendorRequest("POST", url, pairs, body), now)
-    request = VendorRequest("POST", url, pairs, body)
+    raw_headers = [(name.encode(), value.encode()) for name, value in (sent | opaque_signatures).items()]
+    for scheme in schemes:  # Update any time or hash in the URL and the body.
+        url, body = scheme.refresh(VendorRequest("POST", url, raw_headers, body), now)
+    request = VendorRequest("POST", url, raw_headers, body)
     authentication: dict[str, str] = {}
     further_schemes = _further_schemes(options, original) if schemes else []
     for scheme in further_schemes + schemes:
         authentication.update(scheme.sign(request, keys, now, original.layouts.get(scheme.header, USUAL_LAYOUT)))
-    if keys and not schemes and not original.is_test:
-        schemes = _passed_on(options, original, opaque_signatures)
+    needs_vendors_private_key = keys and not schemes
+    if needs_vendors_private_key and not original.is_test:
+        schemes = _public_key_schemes(options, original, opaque_signatures)
         authentication = {scheme.header: opaque_signatures[scheme.header] for scheme in schemes}
 
     # Separate the authentication, with the headers that it covers, from the other headers.
     covered = [name for scheme in schemes for name in scheme.signed_headers]
-    private = frozenset(authentication).difference(covered).union(opaque_signatures, tokens)
+    credential_names = frozenset(authentication).difference(covered)
+    private = credential_names.union(opaque_signatures, tokens)
     passed |= opaque_signatures
-    authentication = {name: passed[name] for name in covered if name in passed} | authentication
+    covered_headers = {name: passed[name] for name in covered if name in passed}
+    authentication = covered_headers | authentication
     others = tuple((name, value) for name, value in passed.items() if name not in authentication)
+
+    # Spell each name as the source's options do, or else as it arrived.
     known, arrived = options.spellings, by_lowercase(original.spellings)
     spellings = {name: known.get(name) or arrived.get(name) or usual_spelling(name) for name in passed | authentication}
     return SignedRequest(url, body, tuple(authentication.items()), others, private, spellings)
 
 
 def _tokens(original: OriginalRequest, key: Secret | None) -> dict[str, str]:
+    """Decrypt the event's token headers, which are the vendor's headers that hold a credential."""
     if not original.encrypted_tokens:
         return {}
     if key is None:
@@ -174,7 +183,10 @@ def _select_secrets(options: VendorOptions, original: OriginalRequest, secrets: 
 
 
 def _of_same_account(secrets: list[str], original: OriginalRequest) -> list[str]:
-    """Return the secrets in a list that signed the event, or else those that have replaced them."""
+    """Return the secrets of the vendor accounts that signed the event. `secrets` has one secret for each account.
+
+    If those secrets are gone, return the new secrets at their positions in the list, or else all new secrets.
+    """
     if not original.accounts:
         return secrets
     has_signed = dict(original.accounts)
@@ -187,16 +199,20 @@ def _of_same_account(secrets: list[str], original: OriginalRequest) -> list[str]
 
 
 def _select_schemes(
-    options: VendorOptions, original: OriginalRequest, secret: str, sent: Sequence[str]
+    options: VendorOptions, original: OriginalRequest, secret: str, header_names: Sequence[str]
 ) -> list[Scheme]:
-    """Return the schemes that the vendor used. If they are unknown or outdated, return all that fit the secret."""
+    """Return the schemes that the vendor used.
+
+    They may be unknown, or outdated because the secret has changed to or from the standard form, `whsec_...`. Then
+    return the schemes that fit the secret, preferring those that the event's `header_names` indicate.
+    """
     usable = [scheme for scheme in options.schemes if scheme.can_sign(secret)]
     used = [scheme for scheme in usable if scheme.header in original.layouts]
     is_standard = secret.startswith(STANDARD_PREFIX)
     if used and is_standard == original.has_standard_secret:
         return used
     hmacs = [scheme for scheme in usable if isinstance(scheme, Hmac)]
-    indicated_by_headers: list[Scheme] = [scheme for scheme in hmacs if scheme.comes_with in sent]
+    indicated_by_headers: list[Scheme] = [scheme for scheme in hmacs if scheme.comes_with in header_names]
     usable = indicated_by_headers or usable
     if not is_standard:
         return usable
@@ -206,9 +222,10 @@ def _select_schemes(
 
 
 def _id_headers(options: VendorOptions, original: OriginalRequest, schemes: Sequence[Scheme]) -> list[str]:
-    """Return the headers that get the event's ID, unless the vendor's own values were kept."""
+    """Return the names of the headers that default to the event's ID. A stored value from the vendor replaces it."""
     names = [name for scheme in schemes for name in scheme.id_headers]
-    if original.is_test or not (original.layouts or original.headers):
+    has_stored_headers = original.layouts or original.headers
+    if original.is_test or not has_stored_headers:
         names += [place.name for place in options.ids if isinstance(place, TypeHeader)]
     return names
 
@@ -223,7 +240,9 @@ def _further_schemes(options: VendorOptions, original: OriginalRequest) -> list[
     return list(by_header.values())
 
 
-def _passed_on(options: VendorOptions, original: OriginalRequest, opaque_signatures: dict[str, str]) -> list[Scheme]:
+def _public_key_schemes(
+    options: VendorOptions, original: OriginalRequest, opaque_signatures: dict[str, str]
+) -> list[Scheme]:
     """Return the public-key schemes whose signatures are still valid, or raise `CannotSign`."""
     schemes = [scheme for scheme in options.schemes if scheme.header in dict(original.opaque_signatures)]
     if not schemes:
@@ -242,7 +261,7 @@ def _with_query(url: str, query: str) -> str:
     base, _, url_query = url.partition("?")
     taken = {_parameter_name(field) for field in url_query.split("&") if field} | {_METHOD_OVERRIDE}
     added = "&".join(field for field in query.split("&") if _parameter_name(field) not in taken)
-    # The sender would escape these characters after the URL is signed.
+    # Escape these characters now. Otherwise the HTTP sender would do so after the URL is signed.
     added = _NOT_IN_A_QUERY.sub(lambda match: quote(match[0]), added)
     fits = len(url) + len(added) < MAX_URL_CHARACTERS  # Otherwise, the request has `Relay-Query-Omitted`.
     if not added or not fits:

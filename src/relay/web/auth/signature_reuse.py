@@ -26,13 +26,13 @@ SIGNATURE_REUSED = Problem(
 )
 
 
-class _Claim(NamedTuple):
+class _SignatureUse(NamedTuple):
     """A use of a signature that is waiting to be stored. `keys` has (tenant, idempotency key) pairs."""
 
     fingerprint: bytes
     keys: Sequence[tuple[str, str]]
     # The fingerprint of the signature's first use, once the database has returned it.
-    first: asyncio.Future[bytes]
+    stored_fingerprint: asyncio.Future[bytes]
 
 
 class SignatureReuseGuard:
@@ -40,7 +40,7 @@ class SignatureReuseGuard:
 
     def __init__(self, requests: SignedRequests) -> None:
         self._requests = requests
-        self._waiting: dict[SignedRequest, _Claim] = {}
+        self._waiting: dict[SignedRequest, _SignatureUse] = {}
         self._claiming: asyncio.Task[None] | None = None
 
     async def check(
@@ -65,34 +65,35 @@ class SignatureReuseGuard:
     async def _claim(self, request: SignedRequest, fingerprint: bytes, keys: Sequence[tuple[str, str]]) -> bytes:
         """Store `fingerprint` if the signature is new, and return the fingerprint stored for the signature."""
         future = asyncio.get_running_loop().create_future()
-        first = self._waiting.setdefault(request, _Claim(fingerprint, keys, future)).first
+        # Concurrent requests with the same signature share the earliest one's entry.
+        use = self._waiting.setdefault(request, _SignatureUse(fingerprint, keys, future))
         if self._claiming is None:
             self._claiming = asyncio.create_task(self._claim_all(), name="claim signed requests")
-        return await asyncio.shield(first)
+        return await asyncio.shield(use.stored_fingerprint)
 
     async def _claim_all(self) -> None:
         try:
             while self._waiting:
                 batch, self._waiting = self._waiting, {}
                 try:
-                    requests = [(request, claim.fingerprint) for request, claim in batch.items()]
+                    requests = [(request, use.fingerprint) for request, use in batch.items()]
                     fingerprints = await self._requests.claim(requests, _keys_to_keep(batch))
                 except Exception as error:  # noqa: BLE001 - every waiter receives the exception
-                    for claim in batch.values():
-                        claim.first.set_exception(error)
-                        claim.first.exception()  # Mark it as retrieved, in case no waiter is left.
+                    for use in batch.values():
+                        use.stored_fingerprint.set_exception(error)
+                        use.stored_fingerprint.exception()  # Mark it as retrieved, in case no waiter is left.
                 else:
-                    for request, claim in batch.items():
-                        claim.first.set_result(fingerprints[request])
+                    for request, use in batch.items():
+                        use.stored_fingerprint.set_result(fingerprints[request])
         finally:
             self._claiming = None
 
 
-def _keys_to_keep(batch: Mapping[SignedRequest, _Claim]) -> set[tuple[str, str, str]]:
+def _keys_to_keep(batch: Mapping[SignedRequest, _SignatureUse]) -> set[tuple[str, str, str]]:
     """Return the requests' idempotency keys as (tenant, source, key)."""
     keys = set()
-    for request, claim in batch.items():
-        for tenant, key in claim.keys:
+    for request, use in batch.items():
+        for tenant, key in use.keys:
             for source in _recorded_names(request, tenant):
                 keys.add((tenant, source, key))
     return keys
@@ -101,7 +102,7 @@ def _keys_to_keep(batch: Mapping[SignedRequest, _Claim]) -> set[tuple[str, str, 
 def _recorded_names(request: SignedRequest, tenant: str) -> tuple[str, ...]:
     """Return the names under which a source's events can be recorded in a tenant.
 
-    In a customer that has its own source of that name, an organization's source gets a prefix.
+    An organization's source gets a prefix when it sends to a customer that has its own source of the same name.
     """
     name = request.source
     return (name,) if tenant == request.tenant else (name, ORGANIZATION_SOURCE_PREFIX + name)

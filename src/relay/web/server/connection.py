@@ -31,7 +31,8 @@ TRANSPORT = "relay.transport"
 LINGER_SECONDS = 0.4
 """How long to discard input before closing a connection. Closing with unread data would send a TCP reset."""
 
-_HOLD_SECONDS = 0.01
+_TLS_HOLD_SECONDS = 0.01
+"""How long a TLS connection stops reading when unauthenticated connections use too much memory."""
 
 _SHED = Problem(ErrorCode.BODY_TIMEOUT, "Too many requests are waiting to authenticate. Send the request again.")
 
@@ -57,7 +58,10 @@ class _TlsTransport(Protocol):
 
 
 class HttpConnection(asyncio.Protocol):
-    """A client's connection. Its tasks are in `active` until it is closed and all its requests have returned."""
+    """A client's connection. Its tasks are in `active` until it is closed and all its requests have returned.
+
+    `is_lenient` relaxes the parser's header checks and size limits.
+    """
 
     transport: asyncio.Transport
     _scope: Scope
@@ -93,8 +97,8 @@ class HttpConnection(asyncio.Protocol):
         self._ignores_input = False  # Whether further input is discarded.
         self._is_shutting_down = False
         self._is_lost = False  # Whether the connection has ended.
-        self._awaits_turn = False  # Whether `_parse_next_slice` is scheduled.
-        self._is_held = False  # Whether `_hold_tls_input` has stopped the TLS layer from reading.
+        self._is_parse_scheduled = False  # Whether `_parse_next_slice` is scheduled.
+        self._is_tls_held = False  # Whether `_hold_tls_input` has stopped the TLS layer from reading.
         self._has_hung_up = False  # Whether the client closed the connection with one request left to run.
 
     # Transport callbacks.
@@ -116,7 +120,7 @@ class HttpConnection(asyncio.Protocol):
         }
         self._start_head_timer()
         self._start_task()
-        if self._account.is_closed:
+        if self._account.is_closed:  # The connection was shed while it was being opened.
             self._shed()
         else:
             self._account.on_shed = self._shed
@@ -127,7 +131,8 @@ class HttpConnection(asyncio.Protocol):
         self._is_lost = True
         self._reservation.end_sending()
         for exchange in self._exchanges:
-            exchange.disconnect(keeps_whole_body=True)  # Its sender may never repeat it.
+            # A request that has fully arrived keeps its body, because the client may never send it again.
+            exchange.disconnect(keeps_whole_body=True)
         self.writable.set()
         self._wake()
 
@@ -148,7 +153,7 @@ class HttpConnection(asyncio.Protocol):
             self._start_head_timer()
 
     def eof_received(self) -> bool:
-        """Keep a half-closed connection open until its response is sent. This is not possible over TLS."""
+        """Return True to keep a half-closed connection open until its response is sent. TLS does not allow this."""
         exchange = self._unanswered()
         if exchange is None or self._scope["scheme"] == "https":
             # A request that arrived together with the close notification still runs.
@@ -181,14 +186,15 @@ class HttpConnection(asyncio.Protocol):
             self, {**self._scope, **request}, keep_alive and not self._is_shutting_down, expects_continue
         )
         if self._exchanges and not self._exchanges[-1].response_complete:
-            self.pause_reading()
+            self.pause_reading()  # This request is pipelined, so it waits for the previous response.
         elif self._exchanges:
-            # The previous request has background work after its response. It keeps the old task.
+            # The previous request has responded, but still runs background work. Serve this one in a new task.
             self._exchanges.clear()
             if not self._account.is_anonymous:
                 self._account.end_request(has_more=False, unsent=0)
             self._start_task()
         if not self._exchanges:
+            # The account looks for an API key in the current request's headers.
             self._account.headers = request["headers"]
         self._exchanges.append(exchange)
         self._wake()
@@ -212,12 +218,12 @@ class HttpConnection(asyncio.Protocol):
         if self._ignores_input or not self._parser.unparsed:
             self._is_paused = False
             self.transport.resume_reading()
-        elif not self._awaits_turn:
-            self._awaits_turn = True
+        elif not self._is_parse_scheduled:
+            self._is_parse_scheduled = True
             self._account.take_turn(self._parse_next_slice)
 
     def _parse_next_slice(self) -> None:
-        self._awaits_turn = False
+        self._is_parse_scheduled = False
         if not self.transport.is_closing():
             self.data_received(b"")
             self.resume_reading()
@@ -253,7 +259,8 @@ class HttpConnection(asyncio.Protocol):
                     self._account.take_turn(turn.set)
                     await turn.wait()
         except asyncio.CancelledError:
-            # A canceled task would keep its frames, and the body in them, until the next garbage collection.
+            # After `_shed`, the task returns normally. If it ended as canceled, it would keep its frames, and the body
+            # in them, until the next garbage collection.
             if not self._account.is_closed:
                 raise
         finally:
@@ -262,6 +269,7 @@ class HttpConnection(asyncio.Protocol):
                 self._release()
 
     def _end_request(self) -> None:
+        """Release the finished request's payload memory, and update the connection's memory account."""
         if self._reservation.size:
             self._reservation.release()
         has_more = bool(self._exchanges or self._parser.unparsed) or self._parser.in_head
@@ -271,6 +279,7 @@ class HttpConnection(asyncio.Protocol):
             self._account.begin_closing()
 
     def _release(self) -> None:
+        """Close the connection, and free its memory and timers."""
         self._reservation.release()
         self._ignores_input = True
         self._account.close()
@@ -326,12 +335,12 @@ class HttpConnection(asyncio.Protocol):
 
     def _hold_tls_input(self) -> None:
         """Stop reading for a moment. `pause_reading` would not, because the TLS layer reads ahead."""
-        if not self._is_held:
-            self._set_held(True)
-            self._loop.call_later(_HOLD_SECONDS, self._set_held, False)
+        if not self._is_tls_held:
+            self._set_tls_held(True)
+            self._loop.call_later(_TLS_HOLD_SECONDS, self._set_tls_held, False)
 
-    def _set_held(self, is_held: bool) -> None:
-        self._is_held = is_held
+    def _set_tls_held(self, is_held: bool) -> None:
+        self._is_tls_held = is_held
         if not self._is_lost and not self.transport.is_closing():
             cast("_TlsTransport", self.transport).set_read_buffer_limits(0 if is_held else None)
 

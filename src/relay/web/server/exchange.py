@@ -22,15 +22,17 @@ from relay.web.responses import Headers
 UNREAD_BODY_BYTES = 64 * 1024
 """Reading pauses while the application has more than this much of a body left to receive."""
 
-_TLS_READ_AHEAD_BYTES = (256 + 32) * 1024  # Its buffer, and the records in progress.
-"""How far the TLS layer reads while paused. If it reaches the end of the connection, it drops what it has read."""
+_TLS_READ_AHEAD_BYTES = (256 + 32) * 1024
+"""How far the TLS layer reads while paused: its buffer, plus the records in progress.
+
+If it reaches the end of the connection while paused, it drops that data.
+"""
 
 # A larger body is written separately from the response's head (its status line and headers), to avoid a copy.
 _MAX_COPIED_BYTES = 1024 * 1024
 
-# A valid header name.
-_NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
-_VALUE = re.compile(rb"[\t -~\x80-\xff]*")  # A valid header value.
+_HEADER_NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
+_HEADER_VALUE = re.compile(rb"[\t -~\x80-\xff]*")
 _PHRASES = {status.value: status.phrase.encode() for status in HTTPStatus}
 _RESET_ON_CLOSE = struct.pack("ii", 1, 0)  # SO_LINGER with a timeout of 0, which makes a close send a TCP reset.
 _WITHOUT_BODY = (HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED)
@@ -76,7 +78,7 @@ class Exchange:
         self._body: bytes | bytearray = bytearray()  # The part of the body that `receive` has not returned yet.
         self._body_size = 0  # All the bytes of the body that have arrived.
         # The request's Content-Length: 0 if it has none, or None until it is needed.
-        self._announced: int | None = None
+        self._content_length: int | None = None
         self._expects_continue = expects_continue
         self._is_body_received = False  # Whether `receive` has nothing more of the body to return.
         self._changed: asyncio.Event | None = None  # Created on demand, because most requests never wait.
@@ -97,24 +99,27 @@ class Exchange:
         if self.is_full:
             self._channel.pause_reading()
         elif len(self._body) > UNREAD_BODY_BYTES:
-            self._channel.resume_reading()
+            self._channel.resume_reading()  # A pause now could lose the end of the body.
         self._notify()
 
     def _could_lose_end(self) -> bool:
         """Return whether the rest of the body fits in the TLS layer's read-ahead, where a pause could lose it."""
         if self.scope.get("scheme") != "https":
             return False
-        if self._announced is None:
+        if self._content_length is None:
             length = dict(self.scope["headers"]).get(b"content-length", b"").strip().lstrip(b"0")
-            self._announced = int(length) if length.isdigit() else 0
-        return 0 < self._announced - self._body_size <= _TLS_READ_AHEAD_BYTES
+            self._content_length = int(length) if length.isdigit() else 0
+        return 0 < self._content_length - self._body_size <= _TLS_READ_AHEAD_BYTES
 
     def end_body(self) -> None:
         self.more_body = False
         self._notify()
 
     def end_input(self) -> None:
-        """Report a disconnect after the body, but still send a response. TCP cannot tell a close from a half-close."""
+        """Note that the client has stopped sending. TCP cannot tell a close from a half-close.
+
+        `receive` reports a disconnect after the body, but the application can still send a response.
+        """
         self._is_input_ended = True
         self._notify()
 
@@ -154,8 +159,8 @@ class Exchange:
             self._expects_continue = False
             self._channel.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         while not (self._disconnected and self._is_body_received) and not self.response_complete:
-            must_report_end = not self.more_body and not self._is_body_received
-            if self._body or must_report_end:
+            must_end_body = not self.more_body and not self._is_body_received
+            if self._body or must_end_body:
                 body, self._body = bytes(self._body), bytearray()
                 self._is_body_received = not self.more_body
                 self._channel.resume_reading()
@@ -191,6 +196,7 @@ class Exchange:
     def _abort(self) -> None:
         """End the connection so that the client can tell that the response is incomplete."""
         transport = self._channel.transport
+        # Without chunks, a normal close would look like the end of the body.
         if not self._can_chunk and not transport.is_closing():
             transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
         transport.abort()
@@ -250,7 +256,7 @@ def _encode_head(
     lines = [b"HTTP/1.1 %d %b" % (status, _PHRASES.get(status, b"")), b"date: " + formatdate(now, usegmt=True).encode()]
     length, says_close = None, False
     for name, value in headers:
-        if not _NAME.fullmatch(name) or not _VALUE.fullmatch(value):
+        if not _HEADER_NAME.fullmatch(name) or not _HEADER_VALUE.fullmatch(value):
             raise RuntimeError(f"the response header {name!r} contains an invalid character")
         lowercase = name.lower()
         if lowercase == b"content-length":

@@ -35,13 +35,13 @@ class _MeteredSession(ssl.SSLObject):
     _reserved = 0  # The bytes currently counted for an incomplete handshake message.
 
     def do_handshake(self) -> None:
-        size = self.incoming.pending
+        received = self.incoming.pending
         try:
             super().do_handshake()
         except ssl.SSLWantReadError:
             # A client that has sent something and gets no reply is in the middle of a message.
-            reserved = _MAX_MESSAGE_BYTES if size and not self.outgoing.pending else 0
-            self.account.add(size + reserved - self._reserved)
+            reserved = _MAX_MESSAGE_BYTES if received and not self.outgoing.pending else 0
+            self.account.add(received + reserved - self._reserved)
             self._reserved = reserved
             raise
         self.account.add(-self._reserved)
@@ -94,7 +94,7 @@ def tls_from_settings(settings: Settings) -> TlsConfig | None:
     if settings.tls_cert is None or settings.tls_key is None:
         return None
     tls = TlsConfig(settings.tls_cert, settings.tls_key, settings.tls_client_ca)
-    tls.context()
+    tls.context()  # This checks the files.
     return tls
 
 

@@ -1,8 +1,8 @@
 """Append events to the journal using group commit.
 
 One append runs at a time. Events that arrive in the meantime are written together by the next append, which does not
-wait for the replicas to confirm earlier ones. Large requests would delay the others, so a second writer appends them,
-one at a time.
+wait for the replicas to confirm earlier ones. A `Writer` is a queue with the task that appends its events. Large
+requests would delay the main writer, so a second writer appends them, one at a time.
 
 Each request gets exactly one outcome, after the append and any required replica confirmation. A queued event is
 appended even if its client disconnects. If the database rejects one event, only that event fails.
@@ -175,7 +175,7 @@ class Appender:
         if rejection is not None:
             resolve_all(submissions, rejection)
             return
-        batch = object()
+        batch = object()  # It identifies the events that came in this request.
         for submission in submissions:
             submission.batch = batch
         self._enqueue(self._main, submissions)
@@ -267,26 +267,30 @@ class Appender:
             resolve_all(_affected(writer, selection), INTERNAL_ERROR)
 
     async def _filter_and_append(self, writer: Writer, routes: RoutingTable, selection: Selection) -> None:
-        # Building a large group normally lets other tasks run in between. A retry after a stale snapshot does not, or
-        # frequent configuration changes could make it stale every time.
-        in_turns = not writer.was_stale
+        """Match the selected events to their endpoints' filters, and append them with their deliveries."""
+        # Building a large group normally yields to other tasks. A retry after a stale snapshot does not yield, or
+        # frequent configuration changes could make its snapshot stale every time.
+        may_yield = not writer.was_stale
         writer.was_stale = False
-        size = 0
+        large_bytes = 0
         if writer is self._large:
-            size = sum(len(submission.envelope.payload) for submission in selection.submissions)
+            large_bytes = sum(len(submission.envelope.payload) for submission in selection.submissions)
         try:
-            with self._capacity.appending_large(size):
-                async with payload_memory.turn("", size):  # Wait for memory if the request is large.
+            with self._capacity.appending_large(large_bytes):
+                async with payload_memory.turn(tenant="", size=large_bytes):  # A large request waits for memory.
                     durability = self._barrier.durability
-                    group = await build_group(selection, routes, durability, self._runtime, in_turns=in_turns)
+                    group = await build_group(selection, routes, durability, self._runtime, in_turns=may_yield)
                     await self._append(writer, routes, group)
-        except Unfilterable as error:
+        except Unfilterable as error:  # One event is too complex to filter.
             error.submission.resolve(TOO_COMPLEX)
             others = [submission for submission in selection.submissions if submission is not error.submission]
             self._retries.retry_or_fail(writer, others, OVERLOADED)
 
     def _divert(self, writer: Writer, routes: RoutingTable) -> None:
-        """Pass on the events that need another validation, and the requests that are too large for the main writer."""
+        """Move two kinds of queued events elsewhere.
+
+        Events that were validated against outdated schemas go to the revalidator. Large requests go to their writer.
+        """
         self._revalidator.submit(writer.queue.take_outdated(routes.catalog.version))
         if writer is self._main:
             large = writer.queue.take_requests(partial(is_large, routes))
@@ -332,10 +336,11 @@ class Appender:
                 quorum=self._barrier.standbys_needed > 0,
                 customers=group.customers,
                 lock_timeout=LOCK_TIMEOUT if writer is self._main else None,
-                # With the mark, the append checks only the rules of its events' tenants. An event for a missing
-                # endpoint is not appended, so its tenant's rules would go unchecked.
+                # The mark identifies the cached routing rules. With it, only a change in these events' tenants makes
+                # them stale. An event for a missing endpoint is not in `events`, so then every change must count.
                 rules_mark=None if group.missing_endpoint else routes.mark,
                 offer=offer,
+                # A repeat has an idempotency key that is already stored, so it needs no disk space.
                 are_repeats=all(member.submission.is_repeat for member in group.members),
             )
         except DiskFull as error:
@@ -353,7 +358,7 @@ class Appender:
             writer.pacer.record_append(started, self._runtime.monotonic(), group.requests)
             if appended and appended[0].has_newer_rules:
                 self._route_cache.invalidate(routes)
-            # A result has a `timeline` only if it must wait for replication.
+            # A result has a PostgreSQL `timeline` only if it must wait for replication.
             if self._barrier.standbys_needed or any(result.timeline for result in appended):
                 self._confirmer.submit(group, appended)
             else:

@@ -72,7 +72,7 @@ class IngestAuth:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 
     async def with_current_customer(self, caller: Caller) -> Caller:
-        """Look the caller's customer up again, because its uid may now name another one.
+        """Look the caller's customer up again, because its uid may now belong to another customer.
 
         Raise `ProblemError` if the customer no longer exists.
         """
@@ -121,6 +121,7 @@ class IngestAuth:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
             return None
+        # Identify the caller again from the credential that it presented. Either step can return a rejection instead.
         current = cache.identify(credentials, caller.presented)
         if isinstance(current, Caller):
             current = in_tenant(current, credentials, caller.tenant, caller.customer)

@@ -54,9 +54,9 @@ class _Request(Struct):
     raw_headers: RawHeaders
     body: RequestBody
     received_at: datetime
-    arrived: float
+    arrived: float  # The monotonic time of the request's arrival.
     trace: RequestTracer | None
-    payload: bytes | None
+    payload: bytes | None  # None until the body has been read.
     is_replay_checked: bool = False
 
 
