@@ -3,7 +3,8 @@
 Concurrent callers share one run of the checks, and results are cached to limit database load. The ingest checks can run
 separately, so that a lock on the delivery queue does not delay them.
 
-The `QuorumBarrier` waits until enough standbys have a commit.
+The `journal` check asks the `QuorumBarrier` whether enough standby servers confirm a commit. At a quorum of 1, Relay
+needs no standby, but PostgreSQL itself may be configured with synchronous standbys. The check then covers those.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from relay.store.replication.barrier import NO_CONFIRMATION, QuorumBarrier
 from relay.store.replication.commit_settings import FSYNC_OFF
 
 CHECK_SECONDS = 2.0
+"""The timeout of each check."""
 
 DISPATCHER_SECONDS = 30.0
 """The readiness check fails if no dispatcher has sent a heartbeat for this many seconds."""
@@ -40,13 +42,15 @@ _NO_DISPATCHER = "no dispatcher has"  # Starts both messages about a missing hea
 
 
 Checks = Mapping[str, str]
+"""The result of each check, by name: `OK` or an error message."""
 
 
 class Readiness:
     """The readiness checks of one process.
 
-    `intake` must use the ingest routes' database connections. `health` needs its own, because the delivery queue check
-    can block on a lock. `late_seconds` is how overdue a delivery may be before that check fails.
+    `intake` runs the ingest checks, and must use the ingest routes' database connections. `health` runs the full set of
+    checks. It needs its own connections, because the delivery queue check can block on a lock. `late_seconds` is how
+    overdue a delivery may be before that check fails.
     """
 
     def __init__(
@@ -68,8 +72,8 @@ class Readiness:
         self._heartbeat = _CachedChecks(self._heartbeat_check, runtime, self._lacks_quorum, HEARTBEAT_CACHE_SECONDS)
         self._scan_position = FIRST_ENDPOINT
         # The worst lateness in the current pass over all endpoints, and in the previous pass.
-        self._late_so_far = self._late_before = 0.0
-        # The argument for `QuorumBarrier.confirmed` at a quorum of 1. It is None without synchronous standbys.
+        self._late_this_pass = self._late_last_pass = 0.0
+        # The server's start time, which the barrier needs at a quorum of 1. It is None without synchronous standbys.
         self._epoch: int | None = None
         self.warnings: tuple[str, ...] = ()
         """Problems that the latest checks found, but that do not affect readiness."""
@@ -78,6 +82,7 @@ class Readiness:
         """Return `ok` or an error message for each readiness check. Results are cached for a few seconds."""
         checks = await self._all.result()
         if checks["dispatcher"].startswith(_NO_DISPATCHER):
+            # The heartbeat has a shorter cache, so that a dispatcher that has just started is noticed at once.
             return {**checks, **await self._heartbeat.result()}
         return checks
 
@@ -91,25 +96,26 @@ class Readiness:
     async def _check(self) -> Checks:
         storage, dispatcher, queue = await asyncio.gather(
             self._storage_checks(self._health),
-            _checked(self._dispatcher(), self._check_seconds),
-            _checked(self._queue(), self._check_seconds),
+            _run_check(self._dispatcher(), self._check_seconds),
+            _run_check(self._queue(), self._check_seconds),
         )
         return {**storage, "dispatcher": dispatcher, "queue": queue}
 
     async def _heartbeat_check(self) -> Checks:
-        return {"dispatcher": await _checked(self._dispatcher(), self._check_seconds)}
+        return {"dispatcher": await _run_check(self._dispatcher(), self._check_seconds)}
 
     async def _storage_checks(self, health: HealthStore) -> Checks:
         if self._barrier.standbys_needed:
             database, journal = await asyncio.gather(
-                _checked(self._database(health), self._check_seconds), _checked(self._journal(), self._check_seconds)
+                _run_check(self._database(health), self._check_seconds), _run_check(self._quorum(), self._check_seconds)
             )
         else:
-            database = await _checked(self._database(health), self._check_seconds)
+            database = await _run_check(self._database(health), self._check_seconds)
             journal = await self._synchronous_standbys() if database == OK else database
         return {"database": database, "journal": journal}
 
     async def _database(self, health: HealthStore) -> str:
+        """Check that the database is writable. Also update `warnings` and `_epoch` from its settings."""
         await health.check_writable()
         settings = await health.commit_settings()
         self._epoch = settings.epoch
@@ -126,7 +132,8 @@ class Readiness:
         except TimeoutError:
             return NO_CONFIRMATION
 
-    async def _journal(self) -> str:
+    async def _quorum(self) -> str:
+        """Check that enough standbys confirm a new commit, at a quorum above 1."""
         if await self._barrier.confirmed(now=True):
             return OK
         return self._barrier.unavailable_reason or OK
@@ -154,12 +161,12 @@ class Readiness:
         rest.
         """
         scan = await self._health.sample_lag(self._scan_position)
-        self._late_so_far = max(self._late_so_far, scan.late or 0.0)
-        found = max(self._late_so_far, self._late_before)
+        self._late_this_pass = max(self._late_this_pass, scan.late or 0.0)
+        found = max(self._late_this_pass, self._late_last_pass)
         if scan.resume_after is None:  # The pass is complete.
             if self._scan_position == FIRST_ENDPOINT:  # One batch covered all endpoints.
-                found = self._late_so_far
-            self._late_before, self._late_so_far = self._late_so_far, 0.0
+                found = self._late_this_pass
+            self._late_last_pass, self._late_this_pass = self._late_this_pass, 0.0
         self._scan_position = scan.resume_after or FIRST_ENDPOINT
         return found
 
@@ -198,10 +205,12 @@ class _CachedChecks:
         finally:
             ended = self._runtime.monotonic()
             self._lacked_quorum = self._lacks_quorum()
-            self._expires_at = ended + min(max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began)), self._max_seconds)
+            cache_seconds = max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began))
+            self._expires_at = ended + min(cache_seconds, self._max_seconds)
 
 
-async def _checked(check: Awaitable[str], seconds: float) -> str:
+async def _run_check(check: Awaitable[str], seconds: float) -> str:
+    """Return a check's result. Turn a timeout or a database error into an error message."""
     try:
         async with asyncio.timeout(seconds):
             return await check

@@ -53,7 +53,7 @@ _MARKS = {
     "replaced": Milestone.CANCELED,
 }
 _CANCELLATIONS = {"canceled": "canceled by a user", "replaced": "replaced by a newer event"}
-_AFTER = {
+_STATE_AFTER = {
     Milestone.ACKED: Interval.NOTHING,
     Milestone.CANCELED: Interval.NOTHING,
     Milestone.DEAD: Interval.NOTHING,
@@ -61,7 +61,6 @@ _AFTER = {
     Milestone.FAILED: Interval.BACKOFF,
     Milestone.RECEIVED: Interval.AWAITING_ACK,
 }
-"""The state of a delivery after each milestone."""
 
 _PENDING_INTERVALS = {"scheduled": Interval.BACKOFF, "retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}
 """The state of a pending delivery, by its `waiting_for`. Any other value means that its endpoint is blocked."""
@@ -198,6 +197,7 @@ def _clip_attempt(step: Step, milestones: Iterable[_StepInGeneration]) -> Step:
 
 
 def _is_clipped_by(step: Step, milestone: Step) -> bool:
+    """Return whether an attempt's `step` should be shortened to end at this milestone."""
     if milestone.mark not in (Milestone.ACKED, Milestone.DEAD):
         return False
     overrun = step.end - milestone.end
@@ -230,7 +230,7 @@ def _milestones(
         text = f"resend #{generation}" if mark is Milestone.REDRIVEN else mark.value
         if entry["what"] in _CANCELLATIONS:
             text = _CANCELLATIONS[entry["what"]]
-        step = Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
+        step = Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _STATE_AFTER[mark], (text,))
         yield _StepInGeneration(generation, step)
 
 
@@ -244,7 +244,7 @@ def _attempt_step(attempt: AttemptShown, received_at: datetime) -> Step:
     mark = Milestone.RECEIVED if attempt["outcome_class"] == "success" else Milestone.FAILED
     claimed = at - (attempt["wait_ms"] or 0.0)
     ended = at + (attempt["total_ms"] or 0.0)
-    return Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(attempt)), attempt)
+    return Step(claimed, ended, Interval.IN_PROGRESS, mark, _STATE_AFTER[mark], tuple(_facts(attempt)), attempt)
 
 
 def attempt_result(attempt: AttemptShown) -> str:

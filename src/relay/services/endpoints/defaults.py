@@ -36,8 +36,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
-# The defaults of a new organization.
-_STARTING = {
+_NEW_ORGANIZATION_DEFAULTS = {
     "signature": SignatureProfile.STANDARD,
     "retry": {"preset": "patient"},
     "retry_on": RetryOn.ANY,
@@ -50,12 +49,13 @@ _STARTING = {
 def changed_defaults(
     deps: ServiceDeps, current: Mapping[str, Any] | None, change: Mapping[str, Any] | None
 ) -> dict[str, Any]:
-    """Apply a change to an organization's defaults. Raise `ProblemError` (`invalid`) as an endpoint would.
+    """Apply a change to an organization's defaults. Raise `ProblemError` if an endpoint could not have the values.
 
-    `current` is None for a new organization. In `change`, None removes one default, or all of them.
+    `current` is None for a new organization. A None value in `change` removes that default. If `change` itself is None,
+    an existing organization loses all its defaults.
     """
     if current is None:
-        current, change = within_limits(deps, _STARTING), change or {}
+        current, change = within_limits(deps, _NEW_ORGANIZATION_DEFAULTS), change or {}
     if change is None:
         return {}
     if unknown := [name for name in change if name not in FIELDS_WITH_DEFAULTS]:
@@ -72,7 +72,8 @@ def changed_defaults(
         kept = {name: value for name, value in usable.items() if name not in change}
         changed = kept | given.model_dump(mode="json", exclude_unset=True, exclude_none=True)
         with validation.format_errors():
-            check_format(EndpointConfig("", "", **validation.given_fields(parse_body(EndpointChange, changed))))
+            fields = validation.given_fields(parse_body(EndpointChange, changed))
+            check_format(EndpointConfig("", "", **fields))
     except ProblemError as error:
         errors: Any = error.problem.extra["errors"]
         nested = [FieldError(f"/endpoint_defaults{field['pointer']}", field["detail"]) for field in errors]
@@ -83,7 +84,10 @@ def changed_defaults(
 def changed_customer_defaults(
     deps: ServiceDeps, current: Mapping[str, Any], change: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Apply a change to the format of a customer's new endpoints. At first, `current` is its organization's."""
+    """Apply a change to a customer's format defaults.
+
+    If the customer has none of its own yet, `current` holds its organization's defaults.
+    """
     if unknown := [name for name in change if name not in CUSTOMER_FIELDS]:
         detail = f"Set this default on the organization. A customer can have: {', '.join(CUSTOMER_FIELDS)}."
         raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
@@ -99,15 +103,16 @@ async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     if found is None:
         return {}
     organization, customer = found
-    return customer_defaults(organization=_completed(ctx.deps, organization), customer=customer)
+    return customer_defaults(organization=_effective_defaults(ctx.deps, organization), customer=customer)
 
 
 def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:
     """Return the defaults that a tenant with these settings gives to new endpoints."""
-    return {} if tenant.kind is TenantKind.STANDARD else _completed(deps, tenant.endpoint_defaults or {})
+    return {} if tenant.kind is TenantKind.STANDARD else _effective_defaults(deps, tenant.endpoint_defaults or {})
 
 
-def _completed(deps: ServiceDeps, stored: Mapping[str, Any]) -> dict[str, Any]:
+def _effective_defaults(deps: ServiceDeps, stored: Mapping[str, Any]) -> dict[str, Any]:
+    """Add the implied default for `breaker_holds` to the stored ones, and apply the installation's limits."""
     return within_limits(deps, {"breaker_holds": BreakerHolds.RETRIES, **stored})
 
 
@@ -123,8 +128,9 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
     given["secret"] = new.secret.get_secret_value() if new.secret else None
     defaults = parse_body(EndpointChange, usable_defaults(inherited, given, is_webhook=driver.is_webhook))
     unsupported = {name for name, _ in option_errors(driver, validation.given_fields(defaults))}
-    missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys() - {"channels"}
-    return new.model_copy(update={name: getattr(defaults, name) for name in missing})
+    omitted = defaults.model_fields_set - new.model_fields_set
+    to_fill = omitted - unsupported - driver.defaults.keys() - {"channels"}
+    return new.model_copy(update={name: getattr(defaults, name) for name in to_fill})
 
 
 async def with_default_channels(
@@ -142,7 +148,7 @@ async def with_default_channels(
 
 
 async def skipped_format_warnings(ctx: Context, new: EndpointNew, config: EndpointConfig) -> list[str]:
-    """Name the parts of the default format that a new endpoint lacks because of its own `signature`."""
+    """Return a warning for each format default that a new endpoint cannot use because of its own `signature`."""
     if "signature" not in new.model_fields_set or config.sign_as_vendor or not DRIVERS[config.transport].is_webhook:
         return []
     inherited = await inherited_defaults(ctx)

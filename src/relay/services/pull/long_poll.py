@@ -1,8 +1,4 @@
-"""The wait of a long-polling request, and the quorum check that precedes its response.
-
-`until_disconnected` returns when the client has closed its connection. Its result is true if the connection may be only
-half-closed, so that the client could still read a response.
-"""
+"""The wait of a long-polling request, and the quorum check that precedes its response."""
 
 from __future__ import annotations
 
@@ -30,7 +26,11 @@ async def is_replicated(barrier: QuorumBarrier, timeline: int) -> bool:
 
 
 class LongPoll:
-    """One request's wait of up to `seconds`. Use it in a `with` block."""
+    """One request's wait of up to `seconds`. Use it in a `with` block.
+
+    `until_disconnected` returns when the client has closed its connection. Its result is true if the connection may be
+    only half-closed, so that the client could still read a response.
+    """
 
     def __init__(self, ctx: Context, seconds: float, until_disconnected: Callable[[], Awaitable[bool]]) -> None:
         self._ctx = ctx

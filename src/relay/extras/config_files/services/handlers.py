@@ -22,8 +22,9 @@ from relay.services.parsing import parse_body
 def new_rules(defaults: HandlerDefaults, entry: Fields) -> Fields:
     """Return all of a new handler's rules. An entry without `source` was written for 0.4.0."""
     given = _given(entry)
-    is_literal = "source" in entry and not _is_ordinary_export(entry)
-    return _as_json(defaults.override(defaults.rules, given) if is_literal else _from_older_entry(defaults, given))
+    if "source" not in entry or _is_ordinary_export(entry):
+        return _as_json(_from_older_entry(defaults, given))
+    return _as_json(defaults.override(defaults.rules, given))
 
 
 def changed_rules(
@@ -35,12 +36,15 @@ def changed_rules(
     """
     given, stored = _given(entry), rules_of(old)
     if was_handler and given == stored:
-        return _as_json(given)  # An unchanged export is no change, even before a dispatcher has stored the rules.
-    current = defaults.starting_rules(stored, was_handler=was_handler)
+        # The entry repeats the stored rules. That is no change, even if they are still in the form of 0.4.0, which a
+        # dispatcher converts later.
+        return _as_json(given)
+    current = defaults.starting_rules(stored, was_handler=was_handler)  # Its rules as a handler, before this entry.
     if _is_ordinary_export(entry):
         return _as_json(_from_older_entry(defaults, given))
     if "source" not in entry and _from_older_entry(defaults, given) == current:
-        # The handler still has the rules that this entry gave it in 0.4.0, so keep all of them.
+        # The handler still has the rules that this entry gave it in 0.4.0, so keep all of them. The entry's own
+        # `retry` is left out, because `current` has its converted form.
         given = current | {name: value for name, value in given.items() if name != "retry"}
     rules = defaults.override(defaults.rules if resets else current, given)
     changed = {}
@@ -54,7 +58,8 @@ def changed_rules(
 def _is_ordinary_export(entry: Fields) -> bool:
     """Return whether the entry was exported before the endpoint was a handler, such as by 0.4.0.
 
-    It lists an ordinary endpoint's defaults, which did not apply to vendors' events and must not start to.
+    Such an export lists every rule, and either has no `source` or leaves `retry` at None. The ordinary defaults in it
+    never applied to vendors' events, so they must not become the handler's rules.
     """
     return entry.keys() >= set(FIELDS) and ("source" not in entry or entry["retry"] is None)
 

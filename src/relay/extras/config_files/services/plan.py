@@ -52,12 +52,13 @@ class Plan:
     vendors: dict[str, VendorSecret] = field(default_factory=dict)
     vendor_options: dict[str, VendorOptions | None] = field(default_factory=dict)
     endpoints: dict[str, EndpointRouting] = field(default_factory=dict)
-    changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
+    # The old and the new event type prefix of each source whose prefix changes.
+    changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)
     supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
     invalid_sources: set[str] = field(default_factory=set)  # The sources whose entries have errors.
     # When each secret was changed outside an apply, by source or endpoint ID. It is read from the audit log on demand.
     outside_secret_changes: dict[str, datetime] | None = None
-    # For a generated entry or field, the path of the `forward_to` that it comes from. Errors point there.
+    # A source's `forward_to` generates endpoint entries and fields. This maps their paths to its path, for errors.
     origins: dict[Path, Path] = field(default_factory=dict)
 
     @property
@@ -81,9 +82,9 @@ class Plan:
         """
         resets = _resets(given, current, defaults)
         names = list(resets)
-        for name, inner in (parts or {}).items():
+        for name, inner_defaults in (parts or {}).items():
             if isinstance(given.get(name), dict) and current.get(name):
-                inner_resets = _resets(given[name], current[name], inner)
+                inner_resets = _resets(given[name], current[name], inner_defaults)
                 resets[name] = given[name] | inner_resets
                 names += (f"{name}.{part}" for part in inner_resets)
         if self.resets_omitted:

@@ -6,7 +6,9 @@ stored about it. A copy that a user has edited is protected: an import replaces 
 A gap is something that cannot be copied: a hidden header, a private key, or a script or value that Relay rejects. Each
 new gap pauses the endpoint, and an import enables it only when none is left. A user who enables it earlier accepts its
 current gaps. Filling a gap is not an edit.
-A hidden header that was set for another origin is a gap until a user enables the endpoint.
+
+A hidden header is one whose value Svix does not reveal, so a user must set it in Relay. If the URL later moves to
+another origin, that value may be wrong for the new one. This is a gap until a user enables the endpoint.
 
 One request creates an endpoint with its secret, headers, script and state, so an interruption leaves no partial one.
 """
@@ -24,16 +26,17 @@ from relay.extras.svix.importer.report import Item
 from relay.extras.svix.rules.endpoints import digest, patch_headers
 
 _NO_PRIVATE_KEY = "Svix hides its private signing key. Rotate its secret to that whsk_ key, then enable the endpoint."
-_TRANSFORMED = "Its transformation was not copied. Set a script, then enable the endpoint."
-_UNREADABLE = "Svix denied access to its transformation. Check that it has none, then enable the endpoint."
-_TRANSFORMATION_PREFIX = "code-"
+_SCRIPT_NOT_COPIED = "Its transformation was not copied. Set a script, then enable the endpoint."
+_SCRIPT_UNREADABLE = "Svix denied access to its transformation. Check that it has none, then enable the endpoint."
+_SCRIPT_GAP_PREFIX = "code-"
 _OTHER_KEY = "Relay signs with a different key than Svix. Check that the receiver has Relay's."
 _MOVED = "Its URL has a new origin. Set its hidden headers for that origin, then enable the endpoint."
-_MOVED_GAP = "origin"
+_MOVED_GAP_ID = "origin"
 _OUTDATED = "Relay's copy is stopped, because its URL, filters, secret or headers no longer match Svix's."
 
 
 def _script_fields(shown: Json) -> Json:
+    """Return the fields to copy from a transformation, as either API shows it."""
     if not shown.get("code"):
         return {"code": None}
     return {"code": shown["code"], "enabled": bool(shown.get("enabled")), "variables": shown.get("variables") or {}}
@@ -41,7 +44,7 @@ def _script_fields(shown: Json) -> Json:
 
 def _script_gap(script: Json) -> dict[str, str]:
     """Return the gap for a script that cannot be copied. A disabled script leaves none."""
-    return {_TRANSFORMATION_PREFIX + digest(script["code"]): _TRANSFORMED} if script.get("enabled") else {}
+    return {_SCRIPT_GAP_PREFIX + digest(script["code"]): _SCRIPT_NOT_COPIED} if script.get("enabled") else {}
 
 
 class EndpointImport:
@@ -62,11 +65,13 @@ class EndpointImport:
         self._gaps: dict[str, str] = {}  # The explanation of each gap that this import finds, by ID.
         self._script: Json = {}  # The transformation to write, if any.
         self._original_script: Json = {}
+        # The original's values that Relay does not accept.
         self._rejected = RejectedValues(copies, self._copy, self._known_gaps)
         self._fingerprints: Json = {}  # Hashes of the original, which are recorded once it is copied.
         self._has_other_credentials = False  # Whether the copy's secret or headers differ from the original's.
 
     def run(self) -> None:
+        """Create or update the copy, report its gaps, and store its record. Skip it if Relay rejects it."""
         item = self.item
         try:
             if self._copy:
@@ -75,6 +80,7 @@ class EndpointImport:
                 self._create()
         except Rejected as rejection:
             is_stopped = bool(self._copy) and self._stop_if_outdated()
+            # The new script may not have been written, so it counts as a gap.
             if self._copy and (gap := _script_gap(self._script)):
                 self._gaps |= gap
                 if gap.keys() - self._known_gaps:
@@ -97,57 +103,72 @@ class EndpointImport:
 
     def _create(self) -> None:
         key, headers = self._read_original()
-        self._find_gaps(key, headers["sensitive"])
+        self._find_gaps(missing_key=key, missing_headers=headers["sensitive"])
         self._take_fingerprints(key, headers)
         paused = bool(self._gaps) and not self._wanted["disabled"]
         body = self._full_body(key, headers)
         if self._script.get("code"):
             body["importedScript"] = self._script
         if key.startswith(PUBLIC_PREFIX):
-            # A rotation keeps the kind of key, so the placeholder for an Ed25519 key is one too.
+            # Svix hides the private key, so use a random one as a placeholder. It must also be an Ed25519 key, because
+            # a rotation keeps the kind of key.
             body["secret"] = PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
         self._copies.create(self.item.id, {**body, "paused": paused})
         self.item.outcome = "created"
         self._state = "paused" if paused else None
 
     def _update(self) -> None:
+        """Bring an existing copy up to date. Raise `Rejected` if that would replace a user's edits."""
         copies, path = self._copies, self._path
         key, headers = self._read_original()
-        copied = fields.without_headers(copies.target.call("GET", f"{path}/headers"), self._rejected.headers)
+        copied_headers = fields.without_headers(copies.target.call("GET", f"{path}/headers"), self._rejected.headers)
         compared = copies.target.call("POST", f"{path}/secret/compare", {"key": key, "headers": headers["headers"]})
-        missing = fields.missing_headers(headers, copied)
-        if hidden := sorted(set(headers["sensitive"]) - set(missing)):
+        missing = fields.missing_headers(headers, copied_headers)
+        # The hidden headers for which the copy already has a value.
+        hidden = sorted(set(headers["sensitive"]) - set(missing))
+        if hidden:
             self.warnings.append(f"Svix hides the value of {', '.join(hidden)}. Check that Relay's is still current.")
-        self._find_gaps(None if compared["matches"] else key, missing)
+        self._find_gaps(missing_key=None if compared["matches"] else key, missing_headers=missing)
         self._take_fingerprints(key, headers)
-        if hidden and _MOVED_GAP in self._known_gaps and self._state != "active":
-            self._gaps[_MOVED_GAP] = _MOVED
+        if hidden and _MOVED_GAP_ID in self._known_gaps and self._state != "active":
+            self._gaps[_MOVED_GAP_ID] = _MOVED
         if self._gaps.keys() - self._known_gaps:
             self._stop()
 
         body = self._full_body(key, headers)
-        # The method, path and body of the request that updates each of the script, the secret and the headers.
-        credentials = {"transformation": ("PATCH", f"{path}/transformation", self._script)} if self._script else {}
-        if body["secret"] and not compared["matches"]:
-            credentials["secret"] = ("POST", f"{path}/secret/rotate", {"key": key})
-        if header_changes := fields.header_changes(headers, copied, compared["differentHeaders"]):
-            credentials["headers"] = ("PATCH", f"{path}/headers", {"headers": header_changes})
+        new_key = key if body["secret"] and not compared["matches"] else None
+        header_changes = fields.header_changes(headers, copied_headers, compared["differentHeaders"])
+        writes = self._separate_writes(new_key, header_changes)
         changed = fields.differences(self._wanted, fields.endpoint_fields(self._copy))
         if not self._wanted["disabled"] and self._is_paused_for_gap():
             changed.pop("disabled", None)  # A pause for a gap is not a user's edit.
-        self._has_other_credentials = bool(credentials.keys() & {"secret", "headers"})
-        if credentials or changed:
-            key_digest = compared.get("keyDigest", "") if "secret" in credentials else digest(key)
-            self._unprotect_if_as_imported(key_digest, copied if "headers" in credentials else headers, changed)
-            copies.require_unprotected(self.item.id, [*credentials, *changed])
+        self._has_other_credentials = bool(writes.keys() & {"secret", "headers"})
+        if writes or changed:
+            # The copy's current secret and headers. Where no write is needed, the original's stand in for them.
+            current_key_digest = compared.get("keyDigest", "") if "secret" in writes else digest(key)
+            current_headers = copied_headers if "headers" in writes else headers
+            self._unprotect_if_as_imported(current_key_digest, current_headers, changed)
+            copies.require_unprotected(self.item.id, [*writes, *changed])
             copies.check(body)
         if hidden and fields.origin(self._wanted["url"]) != fields.origin(self._copy["url"]):
             self._pause_for_move()
-        self._apply(list(credentials.values()), changed)
+        self._apply(list(writes.values()), changed)
         if self._state == "active" and not self._gaps:
             copies.mark_in_sync(self.item.id)
 
+    def _separate_writes(self, new_key: str | None, header_changes: Json) -> dict[str, tuple[str, str, Json]]:
+        """Return the method, path and body of the requests that update the script, the secret and the headers."""
+        writes: dict[str, tuple[str, str, Json]] = {}
+        if self._script:
+            writes["transformation"] = ("PATCH", f"{self._path}/transformation", self._script)
+        if new_key is not None:
+            writes["secret"] = ("POST", f"{self._path}/secret/rotate", {"key": new_key})
+        if header_changes:
+            writes["headers"] = ("PATCH", f"{self._path}/headers", {"headers": header_changes})
+        return writes
+
     def _take_fingerprints(self, key: str, headers: Json) -> None:
+        """Hash the original, so that a later import can tell whether the copy still has the imported values."""
         key_digest = digest(key)
         self._fingerprints = {
             "credentials": fields.endpoint_fingerprint(key_digest, headers),
@@ -157,34 +178,44 @@ class EndpointImport:
         }
 
     def _copyable(self, values: Json) -> Json:
+        """Return an endpoint's `values` for the fields that the import copies and Relay accepts."""
         return {name: values[name] for name in self._wanted.keys() - self._rejected.fields}
 
     def _unprotect_if_as_imported(self, key_digest: str, headers: Json, changed: Json) -> None:
         """Stop protecting a copy if everything that this import would replace is what the last one copied."""
+        # A different state is a user's edit, unless Svix has since disabled the original.
         is_state_edited = "disabled" in changed and not (changed["disabled"] and self._has_changed_in_svix())
         if is_state_edited or self._record.get("pausedByUser") or not self._copies.is_protected(self.item.id):
             return
         current = self._copyable(fields.endpoint_fields(self._copy))
-        if current.get("url") == PLACEHOLDER_URL:
+        if current.get("url") == PLACEHOLDER_URL:  # It stands in for a URL that Relay rejected.
             del current["url"]
         script = self._copied_script() if self._script else self._original_script
         if fields.endpoint_fingerprint(key_digest, headers, current, script) == self._record.get("fingerprint"):
             self._copies.unedited.add(self.item.id)
 
     def _is_paused_for_gap(self) -> bool:
-        return self._state == "paused" and bool(self._gaps or (self._known_gaps and not self._record["pausedByUser"]))
+        if self._state != "paused":
+            return False
+        if self._gaps:
+            return True
+        return bool(self._known_gaps) and not self._record["pausedByUser"]
 
     def _pause_for_move(self) -> None:
-        """Record the gap before the URL changes, because a resumed import could no longer find it."""
+        """Pause a copy whose URL is about to move to another origin.
+
+        Record the gap first. An import that resumes after the URL has changed could no longer detect the move.
+        """
         self._stop()
-        self._gaps[_MOVED_GAP] = _MOVED
+        self._gaps[_MOVED_GAP_ID] = _MOVED
         self._copies.record(self.item.id, {"gaps": sorted({*self._known_gaps, *self._gaps})})
 
     def _apply(self, writes: list[tuple[str, str, Json]], changed: Json) -> None:
-        """Write the credentials, then the changed fields and the state."""
+        """Send the `writes` for the script, secret and headers. Then write the changed fields and the state."""
         enable = not self._wanted["disabled"] and (not self._gaps or self._state == "active")
         if self._wanted["disabled"] and (self._state != "disabled" or self._has_changed_in_svix()):
-            self._stop(disable=True)  # If Relay disabled it first, this keeps a recovery from enabling it.
+            # Do this even if Relay itself has disabled the copy, so that a recovery does not enable it.
+            self._stop(disable=True)
         elif writes and "url" in changed:
             self._stop()  # The new credentials must not reach the old URL.
         changed = {name: value for name, value in changed.items() if name != "disabled"}
@@ -198,6 +229,7 @@ class EndpointImport:
         if enable:
             self._state = "active"
         elif self._state == "disabled" and not self._wanted["disabled"]:
+            # The original is enabled, but gaps remain. Change the copy from disabled to paused.
             self._copies.write(self.item.id, "POST", f"{self._path}/stop", {"reopen": True})
             self.item.outcome, self._state = "updated", "paused"
 
@@ -216,6 +248,7 @@ class EndpointImport:
         return key, fields.without_headers(headers, self._rejected.headers)
 
     def _full_body(self, key: str, headers: Json) -> Json:
+        """Return the request body that would create the copy. A secret that cannot be copied is None."""
         secret = None if key.startswith(PUBLIC_PREFIX) or "secret" in self._rejected.fields else key
         return {**self._wanted, "secret": secret, "headers": headers["headers"]}
 
@@ -227,16 +260,17 @@ class EndpointImport:
         }
         if missing_key and missing_key.startswith(PUBLIC_PREFIX):
             gaps[missing_key] = _NO_PRIVATE_KEY
-        transformed = self._transformation_gaps()
-        self._gaps |= {digest(missing): explanation for missing, explanation in gaps.items()} | transformed
+        script_gaps = self._transformation_gaps()
+        self._gaps |= {digest(missing): explanation for missing, explanation in gaps.items()}
+        self._gaps |= script_gaps
 
     def _transformation_gaps(self) -> dict[str, str]:
-        """Find the script to copy, or return its gap. If Svix denies access, assume that there is one."""
+        """Set `_script` to the script to copy, or return its gap. If Svix denies access, assume a script exists."""
         try:
             transformation = self._source.find(f"{self._path}/transformation")
         except Forbidden:
-            known = [gap for gap in self._known_gaps if gap.startswith(_TRANSFORMATION_PREFIX)]
-            return dict.fromkeys(known or [f"{_TRANSFORMATION_PREFIX}unknown"], _UNREADABLE)
+            known = [gap for gap in self._known_gaps if gap.startswith(_SCRIPT_GAP_PREFIX)]
+            return dict.fromkeys(known or [f"{_SCRIPT_GAP_PREFIX}unknown"], _SCRIPT_UNREADABLE)
         if not transformation:  # The open-source server has no such route.
             return {}
         script = _script_fields(transformation)
@@ -249,7 +283,7 @@ class EndpointImport:
                 return _script_gap(script)
             if not self._copy or not self._copies.target.call("GET", f"{self._path}/transformation")["enabled"]:
                 return {}
-            script = {"enabled": False}
+            script = {"enabled": False}  # The original's script is disabled, so disable the copy's too.
         self._script = script
         return {}
 
@@ -262,7 +296,7 @@ class EndpointImport:
         return fields.is_later(self._original.get("updatedAt"), version)
 
     def _stop_if_outdated(self) -> bool:
-        """Stop a copy that could not be updated if it sends requests that Svix would not send. Return whether it did.
+        """After a failed update, stop the copy if it sends requests that Svix would not. Return whether it did.
 
         A difference that comes only from a user's edit does not stop it.
         """
@@ -282,6 +316,7 @@ class EndpointImport:
         return True
 
     def _stop(self, *, disable: bool = False) -> None:
+        """Pause or disable the copy. A copy that is already disabled stays disabled."""
         self._copies.stop(self.item.id, disable=disable)
         state = "disabled" if disable or self._state == "disabled" else "paused"
         if state != self._state:

@@ -44,7 +44,7 @@ async def complete_new(ctx: Context, new: EndpointNew) -> EndpointNew:
 
 
 async def complete_change(ctx: Context, old: EndpointConfig, change: EndpointChange) -> EndpointChange:
-    """Return a change that spells out a handler's new rules. It is valid only for `old`."""
+    """Add a handler's new rules to a change. The result is valid only while the endpoint is still `old`."""
     given = validation.given_fields(change)
     source = given.get("source", old.source)
     affects_rules = any(name in given for name in (*FIELDS, "source"))
@@ -66,7 +66,10 @@ async def complete_older_config(ctx: Context, config: EndpointConfig) -> Endpoin
 
 
 async def complete_older_change(ctx: Context, old: EndpointConfig, change: ConfigChange) -> ConfigChange:
-    """Extend a change that gives an endpoint an inferred source, so that it also fills in a handler's rules."""
+    """Extend a change that gives an endpoint an inferred source, so that it also fills in a handler's rules.
+
+    A `ConfigChange` is a function from the old configuration to the new one.
+    """
     if old.source or ctx.client.is_apply_step or not await _is_handler(ctx, old.transport, change(old).source):
         return change
     defaults = await load_defaults(ctx)

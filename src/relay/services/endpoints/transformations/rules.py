@@ -1,11 +1,11 @@
 """Decide who can write an endpoint's script, and validate it. The functions here raise `ProblemError`.
 
 A customer can write scripts only if its organization has turned on `portal.transformations`, and the server can confine
-them in an operating system sandbox. It can always remove its own script, and can never use or change the
+them in an operating system sandbox. A customer can always remove its own script, and can never use or change the
 organization's. A script belongs to the tenant that last changed its code or variables.
 
-`ctx.customer_access` is set if a customer calls for itself. Messages to a customer call its organization "your
-provider".
+`ctx.customer_access` is set if the caller is a customer, rather than its organization.
+Messages to a customer call its organization "your provider".
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, poi
 
 
 async def may_write_scripts(ctx: Context) -> bool:
-    """Return whether the caller has permission. Pages call this, so it must not depend on a worker."""
+    """Return whether the caller may write scripts. Pages call this, so it must not depend on a sandbox worker."""
     if ctx.customer_access is None:
         return True
     organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
@@ -56,16 +56,19 @@ def require_owner(ctx: Context, config: EndpointConfig) -> None:
 
 
 async def check_given(ctx: Context, current: EndpointConfig | None, given: TransformationGiven | None) -> None:
-    """Check that the caller can write the script, and that new code declares a handler."""
+    """Check that the caller can write the script, and that new code declares a `handler` function."""
     if given is None:
         return
     await require_script_access(ctx, current)
     await require_confinement(ctx)
     stored = current.transformation if current else None
     by_customer = ctx.customer_access is not None
-    if stored and stored.script.by_customer and not by_customer and given.variables is not None and given.code is None:
+    changes_customers_script = stored is not None and stored.script.by_customer and not by_customer
+    if changes_customers_script and given.variables is not None and given.code is None:
         raise _invalid("The customer wrote this script, and it can read the variables. Send `code` too.", "code")
-    if given.code is None or (stored and stored.script.code == given.code) or ctx.client.is_apply_step:
+    is_same_code = stored is not None and stored.script.code == given.code
+    # `relay apply` has already checked the code while it planned its changes.
+    if given.code is None or is_same_code or ctx.client.is_apply_step:
         return
     if by_customer:
         await ctx.use_quota(PortalQuota.SCRIPT_TESTS)
@@ -76,7 +79,11 @@ async def check_given(ctx: Context, current: EndpointConfig | None, given: Trans
 
 
 async def check_takeover(ctx: Context, endpoint: Endpoint, given: TransformationGiven | None) -> None:
-    """Stop an organization's new variables from giving a restricted customer's code access to private networks."""
+    """Stop an organization from taking over a restricted customer's code by changing only its variables.
+
+    The change would make it the organization's script, which may have access to private networks. A customer is
+    restricted if the portal's restrictions apply to it.
+    """
     stored = endpoint.config.transformation
     if given is None or stored is None or not stored.script.by_customer or ctx.customer_access is not None:
         return
@@ -93,9 +100,9 @@ async def check_takeover(ctx: Context, endpoint: Endpoint, given: Transformation
 
 
 def merge(stored: Transformation | None, given: TransformationGiven) -> Transformation:
-    """Apply a request to the stored transformation. A changed script starts as the organization's.
+    """Apply a request to the stored transformation. A changed script is returned as the organization's.
 
-    The caller marks it as the customer's if a customer made the request.
+    If a customer made the request, the calling code must then mark the script as the customer's.
     """
     if stored is None:
         if given.code is None:
@@ -106,7 +113,8 @@ def merge(stored: Transformation | None, given: TransformationGiven) -> Transfor
     if given.variables is not None:
         variables = {}
         for name, value in given.variables.items():
-            variables[name] = script.variables.get(name, MASK) if value == MASK else value  # A mask keeps the value.
+            # A masked value keeps the stored one. If there is none, `check_variables` rejects the mask.
+            variables[name] = script.variables.get(name, MASK) if value == MASK else value
     if (code, variables) != (script.code, script.variables):
         script = Script(code, variables)
         check_variables(script)

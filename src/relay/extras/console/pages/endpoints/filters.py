@@ -23,10 +23,11 @@ from relay.web.problems import ProblemError
 
 
 async def show(visit: PageVisit) -> Response:
-    return await _page(visit, None, {})
+    return await _page(visit, text=None, errors={})
 
 
 async def submit(visit: PageVisit) -> Response:
+    """Save the filter if the user pressed that button. Otherwise, try it on recent events."""
     endpoint_id = visit.path_id(ids.ENDPOINT)
     pattern, errors = read_filter(visit.form)
     tested = None
@@ -41,7 +42,7 @@ async def submit(visit: PageVisit) -> Response:
                 return await confirm_change(visit, changed.value, harm)
             tested = await try_filter(visit.client, endpoint_id, parse_body(FilterToTest, {"filter": pattern}))
         except ProblemError as rejection:
-            # Without a list of fields, each message keeps the JSON Pointer to its place in the filter.
+            # With no fields listed, all messages come under the key "", and keep their JSON Pointers into the filter.
             errors = {"filter": form_errors(rejection, ())[""]}
     return await _page(visit, visit.form.text("filter"), errors, tested)
 

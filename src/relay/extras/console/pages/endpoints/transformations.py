@@ -25,6 +25,7 @@ async def submit(visit: PageVisit) -> Response:
     # If the user saved before the preview appeared, the next page shows any harm to recent events.
     harm = await impact_to_confirm(visit, preview_script) if "save" in form else None
     result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), form, TEMPLATES)
+    # The result is the editor to show again, or else the name of a flash message.
     if isinstance(result, Editor):
         return _page(visit, result)
     if harm:

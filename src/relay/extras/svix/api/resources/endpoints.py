@@ -112,7 +112,7 @@ class EndpointIn(EndpointUpdate):
 class _NativeNew(EndpointNew):
     """Relay's options for a new endpoint, and the marker that only this API sets."""
 
-    keeps_url_literals = True
+    keeps_url_literals = True  # Like Svix, do not percent-encode characters such as `^` in the URL.
     has_url_credentials: bool = False
 
 
@@ -156,12 +156,16 @@ async def put_endpoint(request: Request) -> HttpResponse:
     client = await _owner(request)
     endpoint = await endpoints.find_endpoint(client, request.path["endpoint"])
     if endpoint is None:
-        return await _create(client, EndpointIn.model_construct(**(await request.json(EndpointUpdate)).given()))
+        update = await request.json(EndpointUpdate)
+        return await _create(client, EndpointIn.model_construct(**update.given()))
     body, shown = await request.body(), endpoint_out(endpoint)
     given = parse_changes(EndpointUpdate, body, shown, replace=True)
-    keeps_channels = endpoint.config.channels and "channels" not in parse_changes(EndpointUpdate, body, shown)
-    if keeps_channels and (await service.get_endpoint_defaults(client)).get("channels"):
-        given.pop("channels", None)  # They may come from a default that the caller does not know about.
+    # A PUT resets the fields that it omits. The exception is `channels` if the organization has a default for them,
+    # because the caller may not know about that default.
+    if endpoint.config.channels and "channels" not in parse_changes(EndpointUpdate, body, shown):
+        defaults = await service.get_endpoint_defaults(client)
+        if defaults.get("channels"):
+            given.pop("channels", None)
     await _check_types(client, given.get("event_types"))
     return await apply_change(client, endpoint, given)
 
@@ -222,9 +226,9 @@ async def convert_new(client: Client, given: EndpointIn, type_prefix: str = "") 
     options = {**rules.BEHAVIOR, "transport": DEFAULT_TRANSPORT, "secret": given.secret}
     if given.imported_script is not None:
         options["transformation"] = given.imported_script.model_dump(exclude_none=True)
-    url, basic = urls.split_url(given.url)
-    options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), basic)}
-    if client.caller.portal is None:
+    url, authorization = urls.split_url(given.url)
+    options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), authorization)}
+    if client.caller.portal is None:  # An endpoint from a portal session gets its organization's defaults instead.
         options |= {
             **rules.LIMITS,
             "timeout_seconds": min(rules.TIMEOUT_SECONDS, client.deps.limits.max_timeout_seconds),
@@ -232,7 +236,8 @@ async def convert_new(client: Client, given: EndpointIn, type_prefix: str = "") 
     fields = dict(given)
     if "channels" not in given.model_fields_set and given.imported_id is None:
         del fields["channels"]  # The organization's default applies.
-    return parse_body(_NativeNew, options | await _options(client, fields, None, type_prefix))
+    options |= await _options(client, fields, current=None, type_prefix=type_prefix)
+    return parse_body(_NativeNew, options)
 
 
 async def _owner(request: Request) -> Client:
@@ -257,7 +262,7 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
         state = EndpointState.DISABLED
     elif given.paused:
         state = EndpointState.PAUSED
-    with _conflicts():
+    with _uid_conflict_as_409():
         new = await convert_new(client, given, _type_prefix(client))
         created = await endpoints.create_endpoint(client, new, state=state, svix_id=given.imported_id)
     return respond(endpoint_out(created), 201)
@@ -265,7 +270,7 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
 
 async def apply_change(client: Client, endpoint: Endpoint, given: Mapping[str, Any]) -> HttpResponse:
     """Change an endpoint's fields and state, without looking up its event types in the catalog."""
-    with _conflicts():
+    with _uid_conflict_as_409():
         options = await _options(client, given, endpoint.config, _type_prefix(client))
         await change_options(client, endpoint, lambda current: options | _url_options(given.get("url"), current))
     was_disabled = endpoint.state is not EndpointState.ACTIVE
@@ -286,9 +291,9 @@ async def change_options(
     """
     for _ in range(_CHANGE_ATTEMPTS):
         change = parse_body(_NativeChange, decide(endpoint.config))
-        revisions = None if change.headers is None else frozenset({endpoint.revision})
+        expected_revisions = None if change.headers is None else frozenset({endpoint.revision})
         try:
-            await service.change_endpoint(client, endpoint.id, change, revisions)
+            await service.change_endpoint(client, endpoint.id, change, expected_revisions)
         except ProblemError as failure:
             if failure.problem.code is not ErrorCode.PRECONDITION_FAILED:
                 raise
@@ -299,13 +304,16 @@ async def change_options(
 
 
 def _url_options(text: str | None, current: EndpointConfig) -> dict[str, Any]:
-    """Convert a new URL. Sending back the one that was shown keeps its credentials, even if they were hidden."""
+    """Convert a request's URL to options.
+
+    A URL that equals the one in Relay's responses changes nothing. Its credentials are kept, even if they were hidden.
+    """
     if text is None or text == (urls.join_url(current) or PULL_URL):
         return {}
-    url, basic = urls.split_url(text)
-    if basic == urls.url_authorization(current):
+    url, authorization = urls.split_url(text)
+    if authorization == urls.url_authorization(current):
         return {"url": url}
-    return {"url": url, **urls.header_options(urls.custom_headers(current), basic)}
+    return {"url": url, **urls.header_options(urls.custom_headers(current), authorization)}
 
 
 async def _options(
@@ -330,13 +338,15 @@ def _type_prefix(client: Client) -> str:
 
 
 async def _rate_options(client: Client, rate: int | None) -> dict[str, float]:
+    """Convert Svix's `throttleRate` to a rate and a burst. None asks for no limit."""
     if client.caller.portal is None:
         return dict.fromkeys(("rate_per_second", "burst"), rate or rules.UNTHROTTLED)
     # A portal session cannot exceed its organization's defaults.
-    defaults, fallback = await service.get_endpoint_defaults(client), EndpointConfig("", "")
-    burst = defaults.get("burst", fallback.burst)
+    defaults = await service.get_endpoint_defaults(client)
+    built_in = EndpointConfig(name="", url="")
+    burst = defaults.get("burst", built_in.burst)
     if rate is None:
-        return {"rate_per_second": defaults.get("rate_per_second", fallback.rate_per_second), "burst": burst}
+        return {"rate_per_second": defaults.get("rate_per_second", built_in.rate_per_second), "burst": burst}
     return {"rate_per_second": rate, "burst": min(rate, burst)}
 
 
@@ -349,7 +359,7 @@ async def _check_types(client: Client, event_types: list[str] | None) -> None:
 
 
 @contextmanager
-def _conflicts() -> Iterator[None]:
+def _uid_conflict_as_409() -> Iterator[None]:
     try:
         yield
     except service.UidTaken:

@@ -79,7 +79,7 @@ class _RecordQuery(Query):
     iterator: Identifier = ""
 
 
-def _recorded(write: Handler) -> Handler:
+def _recording_own_write(write: Handler) -> Handler:
     """Wrap a handler so that, with `?own=true`, it also records its write as the import's own."""
 
     async def handle(request: Request) -> HttpResponse:
@@ -92,11 +92,11 @@ def _recorded(write: Handler) -> Handler:
     return handle
 
 
-router.operation("PATCH /import/event-type/{name}")(_recorded(patch_event_type))
-router.operation("PATCH /import/app/{app}")(_recorded(patch_application))
-router.operation(f"PATCH /import{ENDPOINT}/headers")(_recorded(change_headers))
-router.operation(f"PATCH /import{ENDPOINT}/transformation")(_recorded(patch_transformation))
-router.operation(f"POST /import{ENDPOINT}/secret/rotate")(_recorded(rotate_secret))
+router.operation("PATCH /import/event-type/{name}")(_recording_own_write(patch_event_type))
+router.operation("PATCH /import/app/{app}")(_recording_own_write(patch_application))
+router.operation(f"PATCH /import{ENDPOINT}/headers")(_recording_own_write(change_headers))
+router.operation(f"PATCH /import{ENDPOINT}/transformation")(_recording_own_write(patch_transformation))
+router.operation(f"POST /import{ENDPOINT}/secret/rotate")(_recording_own_write(rotate_secret))
 
 
 @router.operation("POST /import/check/event_types")
@@ -130,7 +130,7 @@ async def compare_secret(request: Request) -> HttpResponse:
 
 
 @router.operation(f"PATCH /import{ENDPOINT}")
-@_recorded
+@_recording_own_write
 async def change_imported_endpoint(request: Request) -> HttpResponse:
     """Change an endpoint. Like a newly imported one, it can subscribe to archived types."""
     given = (await request.json(EndpointPatch)).given()
@@ -138,7 +138,7 @@ async def change_imported_endpoint(request: Request) -> HttpResponse:
 
 
 @router.operation(f"POST /import{ENDPOINT}/stop")
-@_recorded
+@_recording_own_write
 async def stop_imported_endpoint(request: Request) -> HttpResponse:
     given = await request.json(_StopIn)
     client, endpoint = await path_endpoint(request)
@@ -165,7 +165,7 @@ async def list_endpoint_records(request: Request) -> HttpResponse:
 @router.operation("PUT /import/event-type/{name}")
 @router.operation("PUT /import/app/{app}")
 @router.operation(f"PUT /import{ENDPOINT}")
-@_recorded
+@_recording_own_write
 async def save_record(request: Request) -> HttpResponse:
     await _save(request, (await request.json(_RecordIn)).given())
     return NO_CONTENT
