@@ -62,3 +62,7 @@ def test_escaped_whitespace_alone_does_not_match_every_event():
     text = SearchText(r"\r\n")
     assert text.find("payload", rb'{"a":"b\r\nc"}').text == r"\r\n"
     assert text.find("payload", b'{"a":"b c"}') is None
+
+
+def test_an_event_id_is_shown_with_its_backslashes():
+    assert SearchText("order").find("event_id", rb"order-\u00c9").after == r"-\u00c9"
