@@ -4,9 +4,9 @@ A backup is due when the newest file is a day old, so a restart or a lost file n
 ignored unless the database has recorded it. Old files are deleted only after a new one is on disk. A failure or a stall
 is logged, stored and retried, and never stops Relay.
 
-An installation's numbered backups are its series. A copy of the installation has the same series ID, so each check
-renews a claim on the series, in the database and in the directory. If the directory has a later claim than the
-database, there are two copies, and the one that started later begins a new series.
+An installation's numbered backups are its "series". A copy of the installation has the same series ID. To detect a
+copy, each check writes a "claim", which is a timestamp, to the database and to the directory. If the directory's claim
+is later than the database's, a copy wrote it. The installation whose process started later then begins a new series.
 """
 
 from __future__ import annotations
@@ -139,7 +139,8 @@ class Schedule:
         """Store which backups exist, and return the newest."""
         present = await in_thread(files.backups)
         shares_disk = await in_thread(partial(is_on_database_disk, self.directory, self.settings))
-        on_disk = Inventory(str(self.directory), sorted(file.name for file in present), not shares_disk)
+        names = sorted(file.name for file in present)
+        on_disk = Inventory(str(self.directory), names, is_on_other_disk=not shares_disk)
         known = await store.inventory(files.series.id)
         inventory = backups.update_inventory(known, on_disk, now)
         if inventory != known:

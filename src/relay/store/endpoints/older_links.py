@@ -63,10 +63,10 @@ async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str]
 async def check_tenant(
     database: Database, vault: Vault, tenant: str, warn: Callable[[str], None] | None = None
 ) -> None:
-    """Check a tenant's endpoints.
+    """Check a tenant's endpoints, one page at a time.
 
-    An endpoint that neither names a source nor has a source's secret needs no check of its own. One statement marks all
-    such endpoints of a page as checked.
+    An endpoint implies no link if it neither names a source nor has a source's secret. One statement marks all such
+    endpoints of a page as checked. Each of the others gets its own transaction.
     """
     copies = SecretCopies(database, vault)
     vendors = _decrypted_vendors(await database.fetch("list_vendor_secrets", tenant), vault)
@@ -80,6 +80,7 @@ async def check_tenant(
         await copies.mark_page(unchecked, vendors)  # Records which of their secrets are copies of a source's secret.
         for row in unchecked:
             secret = readable_secret(vault, row["ciphertext"])
+            # `held_sources` lists the sources whose secret the endpoint has.
             may_imply_link = row["names_source"] or secret is None or held_sources(row["url"], secret, vendors)
             if may_imply_link:
                 await check_endpoint(database, vault, tenant, row["id"], warn)
@@ -151,7 +152,8 @@ def _relinked(old: EndpointConfig, secret: Secret, vendors: Vendors) -> Endpoint
 
 
 def _owner_warning(old: EndpointConfig, new: EndpointConfig, handled: list[str]) -> str | None:
-    """Return a warning for the endpoint's owner, if needed. `handled` has the sources whose handler it is."""
+    """Return a warning for the endpoint's owner, if needed. The endpoint is a handler of the `handled` sources."""
+    # The limit is not new if the endpoint's old filter selected the same source.
     is_newly_limited = new.source not in (old.source, filtered_source(old))
     if is_newly_limited:
         return (
@@ -163,7 +165,8 @@ def _owner_warning(old: EndpointConfig, new: EndpointConfig, handled: list[str])
             f"signs with the secret that {' and '.join(sorted(handled))} share, so a new filter limits it to them. "
             "An edit can remove a filter, so give each source its own endpoint."
         )
-    # The metadata key `SECRET_SOURCE` names a source whose secret the endpoint was meant to follow. It has no effect.
+    # The metadata key `SECRET_SOURCE` names a source whose secret the endpoint was meant to follow. Without
+    # `sign_as_vendor`, the key has no effect.
     if not new.sign_as_vendor and (name := old.metadata.get(SECRET_SOURCE)):
         return f"will not follow the secret of the source {name}. If it should, set its source and sign_as_vendor."
     return None

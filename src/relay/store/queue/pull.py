@@ -64,15 +64,15 @@ class PullQueue:
 
         A delivery is leased by itself if its last lease expired and it has had `isolate_after` attempts.
         """
-        fetch = partial(
+        try_lease = partial(
             self._database.fetch, "lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after
         )
-        # `fetch` takes a size limit for the first payload. If that payload is larger, nothing is leased, and one row
-        # without an ID gives its size. Reserve that much memory, and try again.
-        rows = await fetch(max_bytes)
+        # `try_lease` takes a size limit for the first payload. If that payload is larger, nothing is leased, and one
+        # row without an ID gives its size. Reserve that much memory, and try again.
+        rows = await try_lease(max_bytes)
         while rows and rows[0]["id"] is None:
             await payload_memory.reserve(tenant, rows[0]["bytes"])
-            rows = await fetch(rows[0]["bytes"])
+            rows = await try_lease(rows[0]["bytes"])
         if not rows:
             payload_memory.release()
         missing = [PullLease(row["id"], token) for row in rows if row["event_id"] is None]
@@ -90,12 +90,13 @@ class PullQueue:
         self, endpoint: UUID, leases: Collection[PullLease], *, with_origin: bool = False
     ) -> list[LeasedDelivery]:
         """Return the deliveries that still have these leases. `with_origin` also identifies vendor and test events."""
+        # The statement counts each delivery's earlier attempts whose reason is `BATCH_EXPIRED`.
         rows = await self._database.fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
         return [LeasedDelivery(**row) for row in rows]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
-        """Return expired leases, and keep their tokens for late acks. Locked deliveries wait for a later call."""
-        # The statement changes nothing, so a batch that starts over can find a lease twice.
+        """Return expired leases, and store their tokens for late acks. Locked deliveries wait for a later call."""
+        # A batch can wrap around to the first endpoint and find a lease twice, so remove duplicates.
         found = {row["id"]: LeasedDelivery(**row) for row in await self._expired.next_batch(batch)}
         if not found:
             return []
@@ -105,7 +106,10 @@ class PullQueue:
         return [found[row["id"]] for row in kept]
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[PullLease]) -> dict[UUID, UUID]:
-        """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""
+        """Find the unacknowledged deliveries of these leases, if the lease was already recorded as expired.
+
+        Return their receipt IDs by delivery ID, so that the caller can accept a late ack.
+        """
         return {row[0]: row[1] for row in await self._database.fetch("find_lapsed_leases", endpoint, *_columns(leases))}
 
     async def extend(self, endpoint: UUID, leases: Collection[PullLease], seconds: float) -> int:

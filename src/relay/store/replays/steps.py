@@ -42,16 +42,16 @@ INACTIVE_WAIT_SECONDS = 2.0
 
 @dataclass(frozen=True, slots=True)
 class _Progress:
-    """The progress of one step. `counted` is the number of deliveries that it queued, or would have in a dry run.
+    """The progress of one step. `queued` is the number of deliveries that it queued, or would have in a dry run.
 
-    `reached` is the replay's cursor, and `expired` counts the events whose payloads are gone. `wait_seconds` is the
-    delay before the next step.
+    `reached` is the last receipt that a dry run has examined. A real replay tracks its place in the work list.
+    `expired` counts the events whose payloads are gone. `wait_seconds` is the delay before the next step.
     """
 
     status: ReplayStatus
     reached: UUID | None
     examined: int = 0
-    counted: int = 0
+    queued: int = 0
     expired: int = 0
     wait_seconds: float = 0.0
 
@@ -61,7 +61,7 @@ class _Examined:
     """The result of a page. `count` omits the `postponed` receipts, which a later step examines again."""
 
     count: int
-    sent: int
+    queued: int
     expired: int
     postponed: Sequence[UUID]
 
@@ -82,7 +82,7 @@ async def _lock_matching(
     A pinned endpoint is one whose channels are payload versions. It may have had other channels in the past, so it also
     gets events outside its current channels: those that failed, and those that it skipped while it was disabled.
     """
-    # Each match can stop before the end of the page, so the next one covers only the part that was examined.
+    # A `match` call can stop before the end of the page, so each later call covers only the part that was examined.
     candidates, examined = await sender.match(page, spec.includes)
     subscribed, skipped = set(candidates), set[UUID]()
     if sender.is_pinned:
@@ -136,14 +136,14 @@ class ReplaySteps(JobSteps):
             progress.status,
             progress.reached,
             progress.examined,
-            progress.counted,
+            progress.queued,
             progress.wait_seconds,
             progress.expired,
             maybe_outdated,
         )
-        if not progress.counted or replay.spec.dry_run:
+        if not progress.queued or replay.spec.dry_run:
             return StepResult(progress.examined, closed)
-        return StepResult(progress.examined, (ReceiptsRedriven(progress.counted), *closed), has_new_deliveries=True)
+        return StepResult(progress.examined, (ReceiptsRedriven(progress.queued), *closed), has_new_deliveries=True)
 
     async def _examine_page(self, connection: Connection, replay: Replay, sender: EventSender, size: int) -> _Progress:
         """Extend the work list if it is incomplete. Once it is complete, queue the deliveries of its next page."""
@@ -165,7 +165,7 @@ class ReplaySteps(JobSteps):
         is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
         status = ReplayStatus.DONE if is_done else ReplayStatus.RUNNING
         wait = BACKLOG_WAIT_SECONDS if examined.postponed and not examined.count else 0.0
-        return _Progress(status, replay.reached, examined.count, examined.sent, examined.expired, wait)
+        return _Progress(status, replay.reached, examined.count, examined.queued, examined.expired, wait)
 
     async def _count_page(self, connection: Connection, replay: Replay, sender: EventSender, after: UUID) -> _Progress:
         """Examine the next page of a dry run, which reads the receipts directly instead of from a work list."""
@@ -175,10 +175,10 @@ class ReplaySteps(JobSteps):
         examined = await self._examine(replay, sender, page)
         reached = page[examined.count - 1]["id"] if examined.count else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
-        return _Progress(status, reached, examined.count, examined.sent, examined.expired)
+        return _Progress(status, reached, examined.count, examined.queued, examined.expired)
 
     async def _drop_listed(self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()) -> bool:
-        """Delete the first `count` events of the list, except for `keep`. Return whether the list is now empty."""
+        """Delete the work list's first `count` events that are not in `keep`. Return whether the list is now empty."""
         return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count, keep))
 
     async def _examine(self, replay: Replay, sender: EventSender, page: Sequence[asyncpg.Record]) -> _Examined:
