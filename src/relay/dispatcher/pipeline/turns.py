@@ -4,8 +4,8 @@ Slots are charged to a `CapacityHolder`: one tenant's endpoints of one `Endpoint
 failing). Endpoints with the same `EndpointProfile`, which is a holder and an expected payload size, wait in one "line"
 in arrival order.
 
-The lines whose holders have the fewest slots go first, and ties go to the one that has waited longest. A line whose
-holder has no "headroom" left in its share keeps its place and costs no query.
+The lines whose holders have the fewest slots go first, and ties go to the one that has waited longest. A holder's
+"headroom" is the number of slots that it may still take. A line without headroom keeps its place and costs no query.
 
 A claim "visits" an endpoint when it looks for that endpoint's due deliveries. The `endpoint_queues` module sets each
 endpoint's own concurrency limit.
@@ -137,20 +137,20 @@ class ClaimTurns:
         return [endpoint for endpoint in delayed if self._queues.has_capacity(endpoint, before)]
 
     def _eligible(self, enough: int, now: float) -> Iterator[_Line]:
-        """Yield the lines that may claim.
+        """Yield the lines whose holders have headroom, or are idle (hold no slots).
 
-        Lines whose holders have no slots go first in a claim, so the search of a group stops after `enough` of those.
+        Lines with idle holders go first in a claim, so the search of a group stops after `enough` of those.
         """
         for (standing, is_large), lines in self._lines.items():
             if not lines or not self._slots.free(standing) or (is_large and not self._memory.free(standing)):
                 continue
-            # Yield no more such lines than the group has free slots. Extra ones would waste other groups' visits.
-            wanted = min(enough, self._slots.free(standing))
+            # More idle holders than the group has free slots would waste other groups' visits.
+            idle_wanted = min(enough, self._slots.free(standing))
             for profile, line in lines.items():
                 if not self._slots.held(profile.holder):
                     yield line
-                    wanted -= 1
-                    if not wanted:
+                    idle_wanted -= 1
+                    if not idle_wanted:
                         break
                 elif self._headroom(profile, now):
                     yield line
@@ -169,10 +169,10 @@ class ClaimTurns:
         is_responding = profile.holder.standing in (EndpointStanding.RESPONSIVE, EndpointStanding.SLOW)
         for index, endpoint in enumerate(endpoints):
             self._remove(endpoint)
-            current = self._queues.directory.get(endpoint) or profile
-            self._queues.directory.put(endpoint, current)  # This keeps the cached profile from expiring.
-            if current != profile:  # The endpoint now belongs in another line.
-                self.add(endpoint, current, now)
+            current_profile = self._queues.directory.get(endpoint) or profile
+            self._queues.directory.put(endpoint, current_profile)  # This keeps the cached profile from expiring.
+            if current_profile != profile:  # The endpoint now belongs in another line.
+                self.add(endpoint, current_profile, now)
                 continue
             if has_spare_slots:
                 # Allow one more request if the endpoint's current ones are all hanging.
@@ -194,6 +194,7 @@ class ClaimTurns:
         return share - left
 
     def _slot_headroom(self, holder: CapacityHolder, now: float) -> int:
+        # A tenant is "proven" if one of its endpoints has just responded quickly. An unproven one may get fewer slots.
         return self._slots.headroom(holder, is_proven=self._queues.is_proven(holder.tenant, now))
 
     def _headroom(self, profile: EndpointProfile, now: float) -> int:

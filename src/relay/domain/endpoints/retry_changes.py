@@ -44,7 +44,7 @@ class Retries(NamedTuple):
 
 
 class ExpectedRetries(NamedTuple):
-    """The retries of an endpoint's events. `of_vendors` is the same unless vendors' events have their own policy."""
+    """An endpoint's "outlook": the retries of its usual events, and of vendors' events, whose policy can differ."""
 
     usual: Retries
     of_vendors: Retries
@@ -90,16 +90,17 @@ def check_retries(
     """
     if (before.retry, before.max_age_seconds) == (after.retry, after.max_age_seconds):
         return None
-    comparison = _Comparison(default, has_vendor_source, only_vendors=has_vendor_source and after.source is not None)
+    only_vendors = has_vendor_source and after.source is not None
+    comparison = _Comparison(default, gets_vendors=has_vendor_source, only_vendors=only_vendors)
     warning = comparison.compare(before, after)
     if warning is None or comparison.policy(after).max_attempts == 1:  # Turning retries off is deliberate.
         return warning
     for advised in comparison.alternatives(before, after, warning):
-        # The user may follow the advice instead of the request, or after it.
+        # The user may follow the advice instead of the request, or after it. It must get no warning either way.
         if comparison.compare(before, advised) is None and comparison.compare(after, advised) is None:
             options = {name: getattr(advised, name) for name in FIELDS}
             changed = {name: value for name, value in options.items() if value != getattr(after, name)}
-            if after.retry != before.retry:
+            if after.retry != before.retry:  # The advice can replace the request, so it must state `retry` too.
                 changed = {"retry": advised.retry, **changed}
             undoes_request = (advised.retry, advised.max_age_seconds) == (before.retry, before.max_age_seconds)
             return replace(warning, advice=RetryAdvice(changed, comparison.outlook(advised), undoes_request))
@@ -132,9 +133,9 @@ class _Comparison:
         """Return the warning about a change, without advice, or None if the change needs no warning."""
         old, new = self.outlook(before), self.outlook(after)
         chosen = self._chosen_numbers(before, after)
-        kept_share = 1.0 if chosen & _LIMITS else 1 - _TOLERATED_LOSS
-        is_shorter = new.usual.seconds < old.usual.seconds * kept_share
-        is_shorter_for_vendors = new.of_vendors.seconds < old.of_vendors.seconds * kept_share
+        required_share = 1.0 if chosen & _LIMITS else 1 - _TOLERATED_LOSS
+        is_shorter = new.usual.seconds < old.usual.seconds * required_share
+        is_shorter_for_vendors = new.of_vendors.seconds < old.of_vendors.seconds * required_share
         ended_by = _ending_limit(self.policy(after), after.max_age_seconds)
         unused = _unused_number(self.policy(before), self.policy(after), chosen, ended_by)
         if not (is_shorter or is_shorter_for_vendors or unused):
@@ -157,7 +158,7 @@ class _Comparison:
     def alternatives(
         self, before: EndpointConfig, after: EndpointConfig, warning: RetryWarning
     ) -> Iterator[EndpointConfig]:
-        """Yield settings that may work, starting with the closest to the request."""
+        """Yield candidates for the advice, starting with the closest to the request. The caller checks each one."""
         policy, chosen = self.policy(after), self._chosen_numbers(before, after)
         longest_seconds = max(retries.seconds for retries in (*warning.before, *warning.after))
         wanted_seconds = policy.window_seconds if "window_seconds" in chosen else longest_seconds
@@ -231,8 +232,8 @@ def _unused_number(old: RetryPolicy, new: RetryPolicy, chosen: set[str], ended_b
     else:
         other_limit, used = "max_attempts", planned.attempts
     if other_limit in chosen:
-        # The request set the limit that is not reached. If it set both limits, one has to come first. Then report the
-        # other only if less than half of it is used, or if it was raised although its old value was enough.
+        # The request set a limit that is never reached. That is expected if it set both limits. In that case, report it
+        # only if less than half of it is used, or if it was raised although its old value was enough.
         asked, earlier = getattr(new, other_limit), getattr(old, other_limit)
         is_raised_in_vain = not old.schedule and used <= earlier < asked
         if ended_by not in chosen or used < asked / 2 or is_raised_in_vain:

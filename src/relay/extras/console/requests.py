@@ -205,8 +205,8 @@ class PageVisit:
             for event in write(snapshot):
                 yield event._replace(data=keep_tenant(event.data, self.selected_tenant))
 
-        # Viewers of the same stream share one poll, which runs with the first viewer's credential. Adding the access
-        # to the key keeps viewers with different permissions apart.
+        # Viewers of the same stream share one poll, which runs with the first viewer's credential. So the key includes
+        # the credential's own tenant and scopes, to keep viewers with different permissions apart.
         access = (self.caller.actors_tenant, frozenset(self.caller.scopes))
         until = math.inf if self.caller.expiry is None else self.caller.expiry.until
         return feeds.stream(

@@ -68,7 +68,7 @@ class Exchange:
         self.scope = scope
         self.keep_alive = keep_alive
         self.more_body = True
-        self.has_started = False
+        self.has_started = False  # Whether `run` has called the application.
         self.response_started = False
         self.response_complete = False
         self._channel = channel
@@ -133,7 +133,7 @@ class Exchange:
     async def run(self, app: ASGIApp) -> None:
         """Call the application. If it fails or is canceled, return 500 if possible, and close the connection."""
         self.has_started = True
-        if not self.more_body:
+        if not self.more_body:  # The application can take a complete body from the scope, without calling `receive`.
             self._body = self.scope[ARRIVED_BODY] = bytes(self._body)
         try:
             await app(self.scope, self.receive, self.send)
@@ -155,12 +155,13 @@ class Exchange:
             self.scope = {}  # An application may have stored `receive` there, and that cycle would hold the body.
 
     async def receive(self) -> Message:
+        """Wait for the next part of the body. After the last part, wait for a disconnect or the end of the response."""
         if self._expects_continue and not self._channel.transport.is_closing():
             self._expects_continue = False
             self._channel.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         while not (self._disconnected and self._is_body_received) and not self.response_complete:
-            must_end_body = not self.more_body and not self._is_body_received
-            if self._body or must_end_body:
+            is_last_part_ready = not self.more_body and not self._is_body_received  # That part can be empty.
+            if self._body or is_last_part_ready:
                 body, self._body = bytes(self._body), bytearray()
                 self._is_body_received = not self.more_body
                 self._channel.resume_reading()
@@ -174,6 +175,7 @@ class Exchange:
         return {"type": "http.disconnect"}
 
     async def send(self, message: Message) -> None:
+        """Send an ASGI message. `ABORT_RESPONSE` and `WHOLE_RESPONSE` are Relay's own extensions of ASGI."""
         if message["type"] == ABORT_RESPONSE:
             self._abort()
             self.disconnect()
