@@ -110,7 +110,7 @@ class AnonymousConnections:
     def take_turn(self, callback: Callable[[], None]) -> None:
         """Queue a callback. One queued callback runs in each pass of the event loop.
 
-        Running them together would make a long pass, which delays every sender, and new ones most.
+        Running them together would make one long pass. That delays all senders, especially those that are connecting.
         """
         if not self._turns:
             asyncio.get_running_loop().call_soon(self._next_turn)
@@ -188,7 +188,10 @@ class ConnectionMemoryAccount:
             self._update()
 
     def release(self, size: int) -> None:
-        """Stop counting received bytes that have left memory. The buffers that they passed through still count."""
+        """Stop counting received bytes that have left memory.
+
+        Up to `_TLS_BUFFER_BYTES` stay counted, for the buffers that the bytes passed through.
+        """
         buffer_bytes = min(self._size, _TLS_BUFFER_BYTES)
         self._size = max(self._size - size, buffer_bytes)
         self.add(0)
@@ -213,7 +216,7 @@ class ConnectionMemoryAccount:
         if not self.is_anonymous:
             self.is_anonymous, self._size = True, 0
             return
-        # The buffers that the last response passed through may still hold it.
+        # The request never authenticated. Remember its size, because the buffers may still hold its response.
         self._peak = 0 if self._is_known else max(self._peak, self._size)
         self._size = self._size if has_more else unsent
         self._stop_counting()  # A connection that makes progress becomes the newest.

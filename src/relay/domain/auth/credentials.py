@@ -172,7 +172,7 @@ class Key:
     scopes: frozenset[Scope]
     source: str | None
     expiry: Expiry | None = None
-    endpoint: UUID | None = None
+    endpoint: UUID | None = None  # The only endpoint that a `consume` key can use.
 
     @property
     def actor(self) -> str:

@@ -90,9 +90,9 @@ class Rule:
 
     A rule with `channels` accepts only events that are in at least one of them.
 
-    A rule with a `source` is ignored for other sources' events, which can therefore count as having no route. If
-    `filters_source` is true, those events count as filtered out instead. It means that the rule's filter also names the
-    source, as filters did in 0.4.0.
+    A rule with a `source` is ignored for other sources' events, which can therefore count as having no route.
+    `filters_source` is true if the rule's filter also names the source, as filters did in 0.4.0. Other sources' events
+    then count as filtered out instead.
 
     `consumer` is the endpoint's name.
     """

@@ -1,8 +1,9 @@
-"""The providers that a source can have. To support another vendor, add one declaration to `catalog`.
+"""The providers that a source can have. To support another vendor, add one declaration to the `catalog` module.
 
 `Provider` explains the fields. `checked_against` names the reference for the scheme, and `retries` describes
 the vendor's own retries. `types` and `ids` say where a request carries the event's type and ID: the first entry
-that is present is used. An entry of `types` can have several parts, separated by spaces.
+that is present is used. An entry of `types` can have several parts, separated by spaces. Each part is a header, a body
+field or a literal word.
 """
 
 # ruff: noqa: S106 - these strings describe secrets
@@ -242,7 +243,7 @@ _DECLARATIONS = (
     *CATALOG,
     STANDARD,
     Provider(
-        name="hmac",
+        name="hmac",  # Each source describes its own scheme, in its `hmac` option.
         title="Custom HMAC",
         url_help="Paste the URL in the vendor's webhook settings.",
         secret_name="signing secret",

@@ -174,15 +174,17 @@ class Hmac(Scheme):
     def layout(self, request: VendorRequest) -> Layout:
         """Turn an authentic request's header into a template, with placeholders for its signature and timestamp.
 
-        Any further signatures are removed. The template is omitted if it is the usual one or cannot be reused safely.
+        For example, `t=1700000000, v1=AAA, v0=BBB` becomes `t={timestamp}, {signature}`: further signatures are
+        removed. The template is omitted if it is the usual one or cannot be reused safely.
         """
         timestamp = self._timestamp(request).decode() if "{timestamp}" in self.signed_text else ""
         timestamp_example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
         candidates = (item.decode("latin-1") for item in self._items(request, self.prefix))
         signature = next(filter(self._encoded_signature.fullmatch, candidates), None)
-        if signature is None or b"{" in request.header(self.header):  # A brace could pass for a placeholder.
+        header_value = request.header(self.header).decode("latin-1")
+        if signature is None or "{" in header_value:  # A brace could pass for a placeholder.
             return Layout(timestamp=timestamp_example)
-        template = request.header(self.header).decode("latin-1").replace(self.prefix + signature, "{signature}", 1)
+        template = header_value.replace(self.prefix + signature, "{signature}", 1)
         if self.timestamp_prefix:
             template = template.replace(self.timestamp_prefix + timestamp, self.timestamp_prefix + "{timestamp}")
         template = self._other_signature.sub("", template).strip(self.separator + " ,;")
@@ -238,7 +240,7 @@ class Hmac(Scheme):
     def _other_signature(self) -> re.Pattern[str]:
         """Matches an item that holds a signature of any version, with the separator before it."""
         delimiters = re.escape(self.separator) + " ,;"
-        # An item counts if it starts with the prefix or with a version, such as `v0=` or `v1a,`.
+        # An item counts if it starts with the prefix, if there is one, or with a version such as `v0=` or `v1a,`.
         labeled = rf"(?:{re.escape(self.prefix) or 'v1='}|v\d[a-z]?[,=])[A-Za-z0-9+/]"
         # It also counts if its value is as long as a signature, with or without a `name=` before it.
         long = rf"(?:[^{delimiters}]{{1,32}}=)?[A-Za-z0-9+/]{{{_MIN_SIGNATURE_LENGTH}}}"
@@ -263,7 +265,7 @@ class Hmac(Scheme):
         return [item[len(start) :] for item in map(bytes.strip, items) if item.startswith(start)]
 
     def _timestamp(self, request: VendorRequest) -> bytes:
-        """Return the timestamp as the request wrote it, or b"" if it has none."""
+        """Return the timestamp as the request wrote it, or b"" if it has none. Several are joined with commas."""
         if self.timestamp_prefix:
             return b",".join(self._items(request, self.timestamp_prefix))
         return request.header(self.timestamp_header) if self.timestamp_header else b""
@@ -300,7 +302,7 @@ class StandardWebhooks(Hmac):
 
     @property
     def id_headers(self) -> tuple[str, ...]:
-        return (self.header.removesuffix("signature") + "id",)
+        return (self.header.removesuffix("signature") + "id",)  # For example, `webhook-id`.
 
     def _signatures(self, request: VendorRequest, secret: str) -> list[bytes]:
         # Standard Webhooks labels an Ed25519 signature `v1a`.

@@ -167,32 +167,32 @@ class PayloadValidator:
             self._work_since_yield = 0
             await self._runtime.sleep(0)
 
-    async def _load_shared(self, tenant: str, name: SchemaName) -> _LoadedSchema:
+    async def _load_shared(self, owner: str, name: SchemaName) -> _LoadedSchema:
         """Load a schema. Concurrent callers for the same schema share one load."""
-        task = self._loading.get((tenant, name))
+        task = self._loading.get((owner, name))
         if task is None:
-            task = asyncio.create_task(self._load(tenant, name), name="load schema")
-            self._loading[tenant, name] = task
-            task.add_done_callback(lambda _: self._loading.pop((tenant, name)))
+            task = asyncio.create_task(self._load(owner, name), name="load schema")
+            self._loading[owner, name] = task
+            task.add_done_callback(lambda _: self._loading.pop((owner, name)))
         return await asyncio.shield(task)
 
-    async def _load(self, tenant: str, name: SchemaName) -> _LoadedSchema:
+    async def _load(self, owner: str, name: SchemaName) -> _LoadedSchema:
         # This also finds a withdrawn version, which the cached catalog can still list.
-        stored = await self._schemas.read_own(tenant, name)
+        stored = await self._schemas.read_own(owner, name)
         if stored is None:
             raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
-        loaded = await self._prepare(tenant, stored.text)
+        loaded = await self._prepare(owner, stored.text)
         if self._cached_bytes > MAX_CACHE_BYTES:
             self._cache.clear()
             self._cached_bytes = 0
-        self._cache[tenant, name] = loaded
+        self._cache[owner, name] = loaded
         self._cached_bytes += len(stored.text)
         return loaded
 
-    async def _prepare(self, tenant: str, text: bytes) -> _LoadedSchema:
+    async def _prepare(self, owner: str, text: bytes) -> _LoadedSchema:
         """Have the sandbox check and weigh a schema. Compile it here too if it is cheap enough for the event loop."""
         try:
-            analysis = await self._pool.check_schema(tenant, text, is_stored=True)
+            analysis = await self._pool.check_schema(owner, text, is_stored=True)
         except ValidationLimitExceeded:
             analysis = [FieldError("", "it takes too long to compile")]
         if not isinstance(analysis, AcceptedSchema):

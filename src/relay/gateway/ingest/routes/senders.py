@@ -61,7 +61,7 @@ class IngestAuth:
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         require_scope(authenticated.caller, Scope.INGEST)
-        request_body.authenticate(authenticated.caller.tenant)
+        request_body.authenticate(authenticated.caller.tenant)  # Count the body toward this tenant's memory share.
         return authenticated
 
     async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
@@ -112,7 +112,8 @@ class IngestAuth:
         """
         cache = self.credential_cache
         try:
-            if (await cache.cached()).source(caller.actors_tenant, caller.own_source) is None:
+            cached_source = (await cache.cached()).source(caller.actors_tenant, caller.own_source)
+            if cached_source is None:  # Only a registered source can have a `type_from`.
                 return None
             credentials = await cache.latest()
         except StoreUnavailable as error:
