@@ -39,7 +39,7 @@ class Redactor:
     __slots__ = ("_prefixes", "_values")
 
     def __init__(self, *groups: Iterable[str]) -> None:
-        # Within a group, replace the longest first, because one value may contain another.
+        # Replace the groups in order, and each group's longest value first, because one value may contain another.
         ordered: list[str] = []
         for values in groups:
             ordered += sorted(values, key=len, reverse=True)

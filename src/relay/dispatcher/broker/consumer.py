@@ -264,7 +264,7 @@ class BrokerConsumer:
                     await self._claim(requested, requested_at)
                 elif requested_at - self._last_message_at >= self._silence_seconds:
                     await self._poll_after_silence()
-                elif self._claimer.has_work:
+                elif self._claimer.has_work:  # Claim for the endpoints that are already waiting in the claimer.
                     await self._claim((), requested_at)
         except BrokerUnavailable as error:
             self._mode.mark_unavailable(Loop.CLAIMER, str(error))
@@ -277,7 +277,7 @@ class BrokerConsumer:
 
     async def _read(self) -> None:
         """Wait for a message, or until it is time to try claiming previously read deliveries again."""
-        # One read can return more ids than one claim tries. Reading on would exceed `max_held`.
+        # Claim the fresh deliveries before reading more. `trim` never drops them, so they could exceed `max_held`.
         if self._held.fresh():
             return
         now = self._runtime.monotonic()
@@ -326,7 +326,7 @@ class BrokerConsumer:
             await _cancel_and_wait(wakeup_task)
 
     def _retriable(self, now: float) -> list[UUID]:
-        """Return the unclaimed deliveries whose endpoint has a free slot and is not already waiting for its turn."""
+        """Return the unclaimed deliveries whose endpoint has a free slot and is not yet queued in the claimer."""
         retriable = []
         for delivery, endpoint in self._held.left_over():
             if not self._claimer.has_turn(endpoint) and self._in_flight.queues.has_capacity(endpoint, now):
@@ -382,8 +382,9 @@ class BrokerConsumer:
         If there is work, keep polling until a message arrives.
         """
         requested_at = self._runtime.monotonic()
-        if not (await self._claimer.poll()).deliveries and not self._in_flight.sending:
-            self._last_message_at = requested_at
+        claim = await self._claimer.poll()
+        if not claim.deliveries and not self._in_flight.sending:
+            self._last_message_at = requested_at  # There is no work, so poll again after another silence.
             return
         receiving = self._receive()
         receiving.add_done_callback(lambda _: self._wakeup.notify())

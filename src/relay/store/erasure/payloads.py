@@ -79,6 +79,7 @@ class ErasureStore:
             covered_tenant, with_customers = covers or tenant, False
         scope = (covered_tenant, with_customers)
         async with self._database.transaction() as connection:
+            # Delete the subject's stored rejected requests first, so that no retry turns one into an event afterward.
             await on(connection).execute("erase_rejections", subject_digest, *scope)
             await on(connection).execute("insert_erasure", tenant, erasure_id, subject_digest, *scope)
             closed: int = await on(connection).fetch_value("advance_erasure", erasure_id, self._batch)

@@ -27,7 +27,7 @@ class SignalRollup:
         self._database = database
 
     async def roll_up(self) -> None:
-        """Compute daily totals for each past day that has per-minute data not yet included in its totals."""
+        """Compute the daily totals of dead letters and commits for past days whose totals are missing or outdated."""
         async with self._try_lock() as connection:
             if connection is not None:
                 await on(connection).execute("roll_up_dead_letters", *signals.DAILY_QUANTILES)

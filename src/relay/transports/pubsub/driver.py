@@ -18,7 +18,7 @@ from relay.transports.pubsub.topic import URL_FORMAT, parse_topic
 
 
 class PubSubDriver(TransportDriver):
-    """A transport to one topic, as a service account."""
+    """The transport that publishes to one topic, authenticated as a service account."""
 
     name = "pubsub"
     label = "Google Pub/Sub"
