@@ -61,7 +61,7 @@ def bad_filter(field: str, detail: str) -> ProblemError:
 
 
 def parse_id(prefix: str, text: str) -> UUID:
-    """Parse an endpoint, receipt, key or source id. Raise `ProblemError` (`not_found`) if it is malformed."""
+    """Parse an id that starts with `prefix`. Raise `ProblemError` (`not_found`) if it is malformed."""
     try:
         parsed = ids.parse(prefix, text)
     except ids.InvalidId:

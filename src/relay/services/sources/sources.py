@@ -2,7 +2,7 @@
 
 A source with a `provider` belongs to a vendor, and the `vendors` module stores it. Any other source belongs to an
 application. An endpoint that names a source is "linked" to it. The `forwarding` module keeps those endpoints up to date
-when a vendor source's secret or type prefix changes.
+when a source is created, and when a vendor source's secret or type prefix changes.
 
 A console form passes the `secret_version` that it showed. The change is rejected if the secret has changed since then.
 
@@ -83,6 +83,7 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     if shown:
         routing = await load_routing(ctx, ctx.tenant)
         for item in shown:
+            # `unchecked` warns if only part of the routing was loaded, and that part has no receiver for the source.
             item.warnings = routing.source_warnings(item.name) + routing.unchecked([item.name])
     return SourcePage(data=shown, next_cursor=cursor)
 
@@ -109,7 +110,8 @@ async def change_source(
         if old_vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
-            await forwarding.check_links(ctx)  # This finds links by comparing secrets, so it needs the old secret.
+            # Store the links that earlier releases left implicit. They are found by comparing with the old secret.
+            await forwarding.check_links(ctx)
             # A handler's cutoff is the time before which it gets no events.
             cutoffs = await forwarding.read_cutoffs(ctx, source)
             source = await vendors.change(ctx, source_id, old_vendor, change, secret_version)

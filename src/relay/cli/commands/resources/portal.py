@@ -121,6 +121,7 @@ def settings(relay: ApiClient, streams: Streams, /, organization: str, reset: tu
     if logo:
         logo = logo.partition(";base64,")[0]  # Show an embedded image's type, not its data.
     fields = {**portal, "logo": logo}
+    # Hide the settings that are empty or have their defaults, except `frame_ancestors`.
     omitted = default_fields(portal, {"transformations": False}) - {"frame_ancestors"}
     show_summary(streams, fields, omitted, verb="settings")
 

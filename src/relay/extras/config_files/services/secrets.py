@@ -59,7 +59,7 @@ async def warn_of_endpoint_secret(
 ) -> None:
     """Describe the replacement of an endpoint's secret. `current` has its stored secrets.
 
-    If a custom `hmac` format holds only one signature, `rotation_warning` describes the overlap instead.
+    If a custom `hmac` format holds only one signature, the caller describes the overlap instead.
     """
     if secret == current.secret:
         return
@@ -70,7 +70,8 @@ async def warn_of_endpoint_secret(
     if DRIVERS[new.transport].signs and not has_one_signature(new.hmac):
         if overlap and new.signature is SignatureProfile.GITHUB:
             warnings.append("The `github` profile has one signature, so the new secret signs it at once.")
-        if new.hmac or new.signature not in (SignatureProfile.GITHUB, SignatureProfile.NONE):
+        profile_lists_signatures = new.signature not in (SignatureProfile.GITHUB, SignatureProfile.NONE)
+        if new.hmac or profile_lists_signatures:
             warnings += _describe_signing(ctx, endpoint, current, new, secret, overlap)
     plan.warnings += (f"{new.name}: {warning}" for warning in warnings)
 

@@ -214,7 +214,8 @@ def _block(reader: Reader, item: Item, entry: _Entry) -> str:
     """Format an entry as a paragraph, followed by its command."""
     facts = list(entry.facts)
     # A problem that keeps returning must stay away for `settle_time` before it counts as ended.
-    if item.report.ended_at is None and item.report.returns:
+    has_returned = item.report.returns > 0
+    if item.report.ended_at is None and has_returned:
         wait = format_seconds(item.report.settle_time.total_seconds())
         facts.append(f"This has happened before, so its end is reported after {wait} without it.")
     command = reader.command(entry.command, _tenant_of(item)) if entry.command and not reader.is_customer else None
@@ -245,7 +246,7 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
     repeats_label = url_or_name.endswith(label)
     names = [url_or_name] if repeats_label else [label, url_or_name]
     first, *rest = (reader.name(name, by_customer=endpoint.customer is not None) for name in names if name)
-    return first + "".join(f" ({name})" for name in rest)
+    return first + "".join(f" ({name})" for name in rest)  # For example, "Billing (billing-prod)".
 
 
 def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
@@ -302,7 +303,7 @@ def _dead_letter_command(item: Item, endpoint: WatchedEndpoint, reference: str) 
     problem, resend = item.finding.problem, f"events resend --state dead --endpoint {reference}"
     if problem is None or problem.outage_since is None:
         return resend
-    is_stopped_by_user = not endpoint.is_active and endpoint.disabled_at is None
+    is_stopped_by_user = not endpoint.is_active and endpoint.disabled_at is None  # Only Relay sets `disabled_at`.
     if is_stopped_by_user or _user_disabled_since(endpoint, problem.since):
         return resend
     start = min(problem.outage_since, problem.since) - _ATTEMPT_MARGIN
@@ -374,6 +375,7 @@ def _describe_retries(until: datetime, expires_at: datetime | None, *, now: date
 
 
 def _describe_past(item: Item) -> Iterator[str]:
+    """Say how long an ended problem lasted, if both times are known."""
     if item.report.since is not None and item.report.over_since is not None:
         yield f"The problem lasted from {minute(item.report.since)} to {minute(item.report.over_since)}."
 
@@ -421,7 +423,8 @@ def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
     # If the source has accepted events before, its latest rejection may come from an internet scanner, not the vendor.
     may_be_scanner = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
     if item.finding.problem is None:
-        if report.since is not None and quiet_since(source) <= report.since:
+        accepted_nothing_since = report.since is not None and quiet_since(source) <= report.since
+        if accepted_nothing_since:
             yield "It has accepted no request since, so the cause may remain."
     elif kept is not None:
         yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."

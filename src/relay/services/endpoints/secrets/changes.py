@@ -84,14 +84,16 @@ async def _rotate(
         profile = profile_after_rotation(profile, given.secret.get_secret_value())
     supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
     if supplied and signs:
+        # Read the endpoint's `Destination`, which has its decrypted secrets.
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
-        # A `Destination` has the endpoint's decrypted secrets.
         if isinstance(current, Destination) and current.revision == endpoint.revision:
             # Sending the current secret again changes nothing, unless an overlap of 0 ends the current overlap.
-            # The Svix API passes `overlap_seconds` instead of `given.overlap_seconds`. Its 0 counts only with `hmac`.
+            # Without `hmac`, only a 0 in `given` does that. The Svix API passes its overlap separately from `given`.
             requested_overlap = overlap_seconds if current.hmac else given.overlap_seconds
             if not is_rotation(current, supplied, requested_overlap):
                 return endpoint, supplied, None
+            # A format with one signature signs with the previous secret during an overlap. Returning to that secret
+            # must not start a new overlap, which would sign with the other one.
             if is_undo(current, endpoint.config, supplied):
                 overlap_seconds = 0.0
     if (supplied and signs) or endpoint.config.hmac:
@@ -100,10 +102,12 @@ async def _rotate(
     secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
     rotation = SecretRotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
     # A new secret can also change `source` and `sign_as_vendor`, depending on whether it is a vendor's secret.
-    linked = await source_rules.read_rotation(ctx, endpoint, secret)
-    changes_config = profile is not endpoint.config.signature or linked != endpoint.config
+    linked_config = await source_rules.read_rotation(ctx, endpoint, secret)
+    changes_config = profile is not endpoint.config.signature or linked_config != endpoint.config
     if changes_config:
-        set_fields = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        set_fields = partial(
+            replace, signature=profile, source=linked_config.source, sign_as_vendor=linked_config.sign_as_vendor
+        )
         # If the endpoint becomes a handler, the change also fills in a handler's default options.
         change = await handlers.complete_older_change(ctx, endpoint.config, set_fields)
         revisions = frozenset({endpoint.revision})
