@@ -47,7 +47,11 @@ REWRITE_RETRY_SECONDS = 900.0
 
 @dataclass(frozen=True, slots=True)
 class _ExpiredDay:
-    """An expired day that still has `kept` events. `vacuum` is the SQL statement that vacuums its partition."""
+    """An expired day that still has `kept` events.
+
+    `vacuum` is the SQL statement that vacuums its partition. `has_gaps` means that packing may free enough space to be
+    worth it.
+    """
 
     day: date
     kept: int
@@ -86,7 +90,7 @@ class SpaceReclaimer:
     async def rewrite_table(self) -> str | None:
         """If the volume is full, rewrite one table that is nearly empty, and return its name."""
         space = self._space_if_nearly_full()
-        if space is None or space.available > 0:
+        if space is None or space.available > 0:  # `available` excludes reserved space, which `free` includes.
             return None
         # The new copy may take a quarter of the free space, on all servers together.
         max_rows = min(space.free // (4 * space.servers * REWRITE_ROW_BYTES), MAX_REWRITE_ROWS)

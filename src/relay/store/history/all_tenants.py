@@ -20,9 +20,10 @@ MAX_MERGED = 25_000
 
 @dataclass(slots=True)
 class AllTenantsScan:
-    """Scans batches of receipts for `scan_page`, from newer ones down to the receipt `first`.
+    """A scan that `paging.scan_page` calls for each batch of receipts, from newer ones down to the receipt `first`.
 
-    `customers` lists the organization's customers if it has only a few, and is None otherwise.
+    If `organization` is None, the scan covers every tenant. `customers` lists the organization's customers if it has
+    only a few, and is None otherwise.
 
     The scan fills two sets. `tenants` gets the tenants of the matches. `endpoints` gets those tenants' endpoints that
     have the name in `filters.consumer`.
@@ -38,14 +39,14 @@ class AllTenantsScan:
     endpoints: set[UUID] = field(default_factory=set)
 
     async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
-        """Scan `window` receipts. Return the ID at which the batch ended (None at the end), and the matches."""
+        """Scan `window` receipts. Return the next call's `before` (None if no receipts remain), and the matches."""
         if before <= self.first:
             return None, ()
         statement, arguments = self._choose_index(window)
-        (candidates,) = await on(self.connection).fetch(
+        (batch,) = await on(self.connection).fetch(
             statement, before_id=before, from_id=self.first, window=window, **arguments
         )
-        return candidates["floor"], await self.matching(candidates["found"], limit)
+        return batch["floor"], await self.matching(batch["found"], limit)
 
     async def matching(self, candidates: Sequence[UUID], limit: int) -> Sequence[UUID]:
         """Return the first `limit` candidates that are the organization's and match the state, type and endpoint."""
@@ -70,6 +71,5 @@ class AllTenantsScan:
         if self.customers is None:
             return "candidate_receipts", {}
         tenants = [self.organization, *self.customers]
-        # `share` is the number of entries to read for each tenant.
-        merge = {"tenants": tenants, "share": min(window, self.max_merged // len(tenants))}
-        return "candidate_receipts_of_tenants", merge
+        entries_per_tenant = min(window, self.max_merged // len(tenants))
+        return "candidate_receipts_of_tenants", {"tenants": tenants, "share": entries_per_tenant}

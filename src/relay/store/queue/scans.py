@@ -1,6 +1,10 @@
 """Find the endpoints that have deliveries to claim.
 
-An endpoint's `CapacityHolder` is its tenant and its standing, which says how likely the endpoint is to respond soon.
+A dispatcher shares its capacity among groups of endpoints, called holders. A holder is one tenant's endpoints of one
+standing, which says how likely they are to respond soon.
+
+Claims read each endpoint's queue from a stored position. A delivery that commits late can land before that position, so
+a scan moves the position back when it finds one.
 """
 
 from __future__ import annotations
@@ -27,7 +31,7 @@ SCAN_SIZE = 512
 
 @dataclass(frozen=True, slots=True)
 class Ownership:
-    """The holders of some endpoints.
+    """A map from endpoint IDs to their holders.
 
     `has_several_tenants` describes the whole installation. It is meaningful only if `holders` is not empty.
     """
@@ -58,7 +62,7 @@ class ScanPage:
 
 
 class ScanStore:
-    """Scans of the delivery queue. They also make deliveries that were committed late visible to claims."""
+    """Scans of the delivery queue."""
 
     def __init__(self, database: Database, limits: QueueLimits) -> None:
         self._database = database
@@ -100,6 +104,7 @@ async def scan_page(
     else:
         rows = await connection.fetch(statements.text("scan_queue"), *arguments, horizon_seconds)
     await _rewind(connection, rows)
+    # `seconds` is null if an endpoint needs no visit, for example because it was removed or is a pull endpoint.
     claimable = [row for row in rows if row["seconds"] is not None]
     return ScanPage(
         due_in={row["endpoint_id"]: row["seconds"] for row in claimable},
@@ -118,6 +123,6 @@ def _ownership(rows: Sequence[asyncpg.Record]) -> Ownership:
 
 
 async def _rewind(connection: Connection, rows: Sequence[asyncpg.Record]) -> None:
-    """Move each endpoint's read position back to `missed_from`, so that claims find deliveries that committed late."""
+    """Move each endpoint's read position back to `missed_from`, the due time of a delivery that claims have missed."""
     if missed := {row["endpoint_id"]: row["missed_from"] for row in rows if row["missed_from"] is not None}:
         await connection.execute(statements.text("rewind_queues"), list(missed), list(missed.values()))

@@ -99,12 +99,13 @@ class WakeupListener:
         connection.add_termination_listener(lambda _: interrupted.set())
 
         def on_notification(_connection: object, _pid: int, _channel: str, payload: object) -> None:
-            if is_first_responder:
+            if is_first_responder:  # The loop below sets this before it listens.
                 on_wakeup(_endpoints(str(payload)))
             else:
                 interrupted.set()
 
-        clock, pause = asyncio.get_running_loop().time, 0.0
+        clock = asyncio.get_running_loop().time
+        pause = 0.0
         try:
             with errors.translate_errors():
                 while not lost.is_set():
@@ -128,7 +129,7 @@ class WakeupListener:
 
 
 def next_pause(previous: float, quiet_seconds: float, *, has_claimed: bool) -> float:
-    """Return how long to ignore wake-ups, after listening for `quiet_seconds` until one arrived."""
+    """Return how long a backup ignores wake-ups. It had listened for `quiet_seconds` when the last one arrived."""
     if has_claimed or quiet_seconds >= MAX_BACKUP_SECONDS:
         return BACKUP_SECONDS
     return min(max(2 * previous, BACKUP_SECONDS), MAX_BACKUP_SECONDS)

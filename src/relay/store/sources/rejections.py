@@ -75,7 +75,10 @@ class RejectionStore:
         return {row[0] for row in await self._database.fetch("find_accepted_bodies", tenant, source_id, first, digests)}
 
     async def keep(self, tenant: str, source_id: UUID, rejections: Sequence[NewRejection]) -> tuple[set[UUID], Usage]:
-        """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
+        """Store the rejections that fit within the source's limits on count and size. Can raise `KeysRetired`.
+
+        Return their ids, and the source's usage of those limits. Equal fingerprints mean that a request is a repeat.
+        """
         kept = set()
         disk = self._database.disk
         total_bytes = sum(rejection.request.size for rejection in rejections)
@@ -91,7 +94,8 @@ class RejectionStore:
                 if usage_with_repeat is not None:
                     usage = usage_with_repeat
                 elif usage.admits(rejection.cause, rejection.request.size):
-                    usage = usage.plus(await self._insert(connection, tenant, source_id, rejection))
+                    stored_bytes = await self._insert(connection, tenant, source_id, rejection)
+                    usage = usage.plus(stored_bytes)
                     fingerprints.add(rejection.fingerprint)
                 else:
                     continue
