@@ -120,7 +120,7 @@ def link_warnings(endpoint: EndpointRouting, source: SourceRouting | None, solve
     if (
         not warnings
         and not can_match_source(endpoint.filter, endpoint.event_types, source.name, source.start, solver)
-        and not filter_warnings(endpoint.filter, endpoint.event_types)
+        and not filter_warnings(endpoint.filter, endpoint.event_types)  # Do not warn twice about one filter.
     ):
         warnings.append(
             f'The filter matches no event from "{source.name}". Change its conditions on the type or source.'
@@ -183,16 +183,21 @@ def _former_type_warnings(source: SourceRouting, endpoint: EndpointRouting) -> I
     """Warn about an endpoint that asks for `<prefix>.unknown`, the type that 0.4.0 gave to events it could not name."""
     provider = PROVIDERS.get(source.provider or "")
     former = f"{source.start}unknown"
-    is_renamed = source.has_new_types and provider and provider.former_types is not None
-    if is_renamed and former in (*endpoint.event_types, *named_types(endpoint.filter)):
+    types_have_changed = source.has_new_types and provider and provider.former_types is not None
+    if types_have_changed and former in (*endpoint.event_types, *named_types(endpoint.filter)):
         yield f"Events that were {former} before version 0.5.0 have their own types at {source.name}. Use those."
 
 
 def _suggest_pattern(source: SourceRouting, pattern: str) -> str:
-    """Return the pattern that the user probably meant. It may have a former prefix, or be only a prefix."""
+    """Return the pattern that the user probably meant.
+
+    For a Stripe source with the prefix `pay`, both `invoice.paid` and `stripe.invoice.paid` become `pay.invoice.paid`.
+    A bare `pay` or `stripe` becomes `pay.*`.
+    """
     for prefix in filter(None, (source.type_prefix, source.provider)):
         if f"{pattern}.".lower().startswith(f"{prefix}.".lower()):
-            return source.start + (pattern[len(prefix) + 1 :] or ALL)
+            after_prefix = pattern[len(f"{prefix}.") :]
+            return source.start + (after_prefix or ALL)
     return source.start + pattern
 
 
@@ -239,7 +244,7 @@ class TenantRouting:
     def source_warnings(self, name: str) -> list[str]:
         """Return the warnings about a source and the endpoints that name it."""
         source = self.sources.get(name)
-        if source is None and len(self.sources) > MAX_CHECKED:
+        if source is None and len(self.sources) > MAX_CHECKED:  # The source may exist outside the snapshot.
             return []
         warnings = []
         for endpoint in self._endpoints_naming(name):
@@ -319,7 +324,7 @@ class TenantRouting:
         return receivers
 
     def _endpoints_naming(self, source: str | None) -> list[EndpointRouting]:
-        """Return the endpoints whose `source` has this value."""
+        """Return the endpoints that name this source. With None, return those that name no source."""
         return [endpoint for endpoint in self.endpoints.values() if endpoint.source == source]
 
     def _may_send_to_customers(self, source: SourceRouting) -> bool:

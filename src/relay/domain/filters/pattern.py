@@ -100,8 +100,8 @@ class _Compiler:
 
     def __init__(self) -> None:
         self.conditions = 0
-        # The number of values and comparisons compiled so far. Trying a pattern on one array element costs one step of
-        # the work limit for each of its parts. That cost is the growth of this number while the pattern is compiled.
+        # The number of values and comparisons compiled so far. A pattern's `cost` is the number that it adds to this.
+        # Trying the pattern on one array element uses that many steps of the event's work limit.
         self._parts_compiled = 0
 
     def event(self, pattern: object, path: Path, depth: int) -> Test:
@@ -114,7 +114,7 @@ class _Compiler:
             if key in _LOGICAL:
                 tests.append(self._logical(key, member, (*path, key), depth, self.event))
             elif key in FIELDS:
-                test = self.value(member, (*path, key), depth + 1)
+                test = self.value(member, (*path, key), depth + 1)  # Even if it goes unused, this validates `member`.
                 needs_exact_time = key == "time" and _has_fraction(member)
                 tests += _exact_time_tests(member) if needs_exact_time else [_event_field(FIELDS[key], test)]
             else:

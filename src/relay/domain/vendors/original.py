@@ -64,7 +64,7 @@ class OriginalRequest(Struct, frozen=True, omit_defaults=True):
     spellings: tuple[str, ...] = ()
     # The lowercase names of the headers that were not kept.
     withheld: tuple[str, ...] = ()
-    # The forwarded headers that hold a credential.
+    # The vendor's headers that hold a credential, encrypted with the source's `token_key`.
     encrypted_tokens: bytes = b""
 
 

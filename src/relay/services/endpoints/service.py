@@ -167,7 +167,7 @@ async def store_endpoint(
         config = replace(await portal.validate_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
         config, source_secret = await source_rules.validate_new(ctx, new, config, supplied_secret)
-        if new.source is None:
+        if new.source is None:  # The step above may have inferred one.
             config = await handlers.complete_older_config(ctx, config)
         config = await with_default_channels(ctx, defaults, new, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
@@ -190,8 +190,8 @@ async def store_endpoint(
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
-        is_copied = source_secret not in (None, supplied_secret)
-        shown_secret = Secret(MASK) if is_copied else secret
+        is_copied_from_source = source_secret is not None and source_secret != supplied_secret
+        shown_secret = Secret(MASK) if is_copied_from_source else secret
         return endpoint, shown_secret
     raise invalid_field("name", _NAME_TAKEN)
 
@@ -299,7 +299,10 @@ async def _change(
 async def plan_change(
     ctx: Context, endpoint: Endpoint, requested: EndpointChange, secret: Secret | None = None
 ) -> PlannedChange:
-    """Validate a change and add what it implies, without saving it or sending any request."""
+    """Validate a change and add the changes that it implies, without saving it or sending any request.
+
+    `change` is the request with any added options. `update` is a function that applies it to a configuration.
+    """
     change = await handlers.complete_change(ctx, endpoint.config, requested)
     # Any options that `complete_change` added depend on the stored ones, so the revision must not change.
     has_added_options = change is not requested
@@ -310,9 +313,11 @@ async def plan_change(
         planned = await plan_change(ctx, endpoint, change.model_copy(update={"sign_as_vendor": False}), secret)
         return replace(planned, needs_same_revision=planned.needs_same_revision or has_added_options)
     update, link_rotation = await source_rules.validate_change(ctx, endpoint, change, update)
-    if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
+    given = change.model_fields_set
+    may_infer_source = "source" not in given and given & {"filter", "metadata", "signature"}
+    if may_infer_source:
         update = await handlers.complete_older_change(ctx, endpoint.config, update)
-    changes_signature = change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs
+    changes_signature = given & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs
     if not changes_signature:
         return PlannedChange(update, link_rotation, needs_same_revision=has_added_options)
     # The new signature may need another kind of secret. A `Destination` has the current secrets, decrypted.
@@ -451,6 +456,7 @@ async def _shown_with_warnings(ctx: Context, endpoints: Sequence[Endpoint]) -> l
 async def _versioned(
     ctx: Context, endpoint: Endpoint | None, before: Endpoint | None = None
 ) -> Versioned[EndpointShown]:
+    """Return the endpoint with its routing warnings, or raise a 404. After a change, `before` is the old endpoint."""
     if endpoint is None:
         raise not_found("endpoint")
     shown = _shown(ctx, endpoint)

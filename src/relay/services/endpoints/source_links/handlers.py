@@ -1,8 +1,8 @@
 """Fill in a handler's delivery rules when a request creates or changes it.
 
 A handler is an HTTP endpoint whose `source` is a vendor's. Its rules are four options, such as `retry`, for which
-`relay.domain.endpoints.handlers` has more patient defaults. The `complete_` functions add the rules that a request
-omits, so that they are stored like any other option. They leave other endpoints' requests unchanged.
+`relay.domain.endpoints.handlers` has defaults such as longer retries. The `complete_` functions add the rules that a
+request omits, so that they are stored like any other option. They leave other endpoints' requests unchanged.
 
 A request written for 0.4.0 has no `source`, and `relay.domain.endpoints.implied_links` infers one later. The two
 `complete_older_` functions run after that, so they work on the configuration instead of the request.
@@ -27,7 +27,9 @@ Body = TypeVar("Body", EndpointNew, EndpointChange)
 
 
 def handler_defaults(ctx: Context, inherited: Rules) -> HandlerDefaults:
-    limits, parsed = ctx.deps.limits, validation.given_fields(parse_body(EndpointChange, inherited))
+    """Combine the installation's settings with the endpoint defaults that the tenant inherits from its organization."""
+    limits = ctx.deps.limits
+    parsed = validation.given_fields(parse_body(EndpointChange, inherited))
     return HandlerDefaults(limits.retry, limits.timeout_seconds, limits.max_timeout_seconds, parsed, ctx.is_restricted)
 
 
@@ -70,7 +72,9 @@ async def complete_older_change(ctx: Context, old: EndpointConfig, change: Confi
 
     A `ConfigChange` is a function from the old configuration to the new one.
     """
-    if old.source or ctx.client.is_apply_step or not await _is_handler(ctx, old.transport, change(old).source):
+    if old.source or ctx.client.is_apply_step:  # `relay apply` fills in the rules when it plans its changes.
+        return change
+    if not await _is_handler(ctx, old.transport, change(old).source):
         return change
     defaults = await load_defaults(ctx)
     return lambda latest: _with_older_rules(change(latest), defaults)
@@ -83,8 +87,10 @@ async def _is_handler(ctx: Context, transport: str, source: str | None) -> bool:
 
 
 def _with_rules(body: Body, rules: Rules) -> Body:
-    retry = {"retry": RetryRule.model_construct(**rules["retry"])} if rules.get("retry") else {}
-    return body.model_copy(update={**rules, **retry})
+    fields = dict(rules)
+    if rules.get("retry"):  # `model_copy` does not convert a dictionary to a nested model.
+        fields["retry"] = RetryRule.model_construct(**rules["retry"])
+    return body.model_copy(update=fields)
 
 
 def _with_older_rules(config: EndpointConfig, defaults: HandlerDefaults) -> EndpointConfig:
