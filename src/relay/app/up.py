@@ -211,4 +211,5 @@ async def _prepare_database(settings: Settings, log: LogMessage, *, key_director
         await generate_first_key(installation, key_directory, log)
     async with installation.database("relay up", 1) as database:
         with database_errors():
-            return not await CredentialStore(database, installation.vault()).is_open()
+            has_no_credentials = await CredentialStore(database, installation.vault()).is_open()
+            return not has_no_credentials

@@ -107,7 +107,8 @@ class InProcessWorker:
             await self._wait_for_exit(delay, self._force_stop)
             self._force_stop.clear()  # A first request skips only the delay. Another one cuts the stop short.
         self._shutdown.stop_now()
-        if await self._wait_for_exit(self._timeouts.stop - self._timeouts.delay, self._force_stop):
+        seconds_to_stop = self._timeouts.stop - self._timeouts.delay  # `stop` includes the delay.
+        if await self._wait_for_exit(seconds_to_stop, self._force_stop):
             return
         self._warn(f"The {self._role} did not stop in time. Canceling its work.")
         for _ in range(round(KILL_TIMEOUT_SECONDS / CANCEL_AGAIN_SECONDS)):

@@ -71,6 +71,7 @@ class Maintenance:
             runtime=runtime,
             emit=emit,
         )
+        # Set once the deliveries that were already expired at startup are handled. The claimer waits for this.
         self.expiry_caught_up = asyncio.Event()
 
     def loops(

@@ -145,22 +145,23 @@ def explain_event(
     selected = receipt["deliveries"]
     if endpoint:
         selected = [delivery for delivery in selected if endpoint in (delivery["consumer"], delivery["endpoint_id"])]
-    excluded = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
-    others = excluded["data"] if excluded else []
-    total_others = excluded["total"] if excluded else 0
-    if endpoint and excluded and not (selected or others):
+    # The endpoints that did not get the event. An older server has no such list, so the page can be None.
+    excluded_page = reader.excluded_endpoints(receipt["receipt_id"], endpoint)
+    excluded = excluded_page["data"] if excluded_page else []
+    excluded_total = excluded_page["total"] if excluded_page else 0
+    if endpoint and excluded_page and not (selected or excluded):
         raise CommandFailed("The event's customer has no such endpoint. Omit endpoint, or call list_endpoints.")
     listed = outstanding_first(selected)[:MAX_DELIVERIES]
     return {
         **event,
         "deliveries": [_delivery(reader, delivery, delivery["attempts"]) for delivery in listed],
-        "not_sent_to": [_not_sent(reader, other) for other in others[:MAX_DELIVERIES]] or None,
+        "not_sent_to": [_not_sent(reader, other) for other in excluded[:MAX_DELIVERIES]] or None,
         "withheld": None if reader.redactor.payloads else _WITHHELD,
         **completeness(
             omitted_rows(len(selected), "deliveries", MAX_DELIVERIES),
-            omitted_rows(total_others, "endpoints without a delivery", MAX_DELIVERIES),
+            omitted_rows(excluded_total, "endpoints without a delivery", MAX_DELIVERIES),
             None if has_diagnosis else "This server is too old to give a diagnosis.",
-            None if excluded else "This server is too old to say why other endpoints did not get the event.",
+            None if excluded_page else "This server is too old to say why other endpoints did not get the event.",
         ),
     }
 

@@ -233,6 +233,7 @@ def create(
         created: SourceCreated = relay.call("POST", PATH, body=body)
     action, purpose = ("show", "see its URL") if provider else ("rotate-secret", "get a new secret")
     streams.mark_done(f"source {created['id']} was created (run `{suggest('sources', action, name)}` to {purpose})")
+    # The handler from --forward-to stays in JSON output. Text output describes it separately.
     endpoint = None if streams.json else created.pop("endpoint", None)
     with connect(settings) as relay:
         _show_source(streams, relay, created)
@@ -249,6 +250,7 @@ def _print_verification(streams: Streams, endpoint: SourceEndpoint) -> None:
         streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
         streams.line(printable(f"With the vendor's signature, {', and '.join(conflicts)}."))
     elif endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
+        # The API returns no secret if it is the vendor's, or if the endpoint already existed.
         streams.line("\nYour handler verifies Relay's requests as it does the vendor's.")
     else:
         enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")

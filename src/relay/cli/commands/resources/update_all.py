@@ -172,8 +172,8 @@ def _reason_to_exclude(bulk: BulkUpdate, endpoint: EndpointShown) -> str | None:
     if bulk.edit.fields.get("channels") and not bulk.can_have_channels(endpoint):
         return "for vendors' or Relay's own events, which have no channels"
     new_hmac = bulk.edit.fields.get("hmac")
-    needs_existing_hmac = new_hmac and "header" not in new_hmac
-    if needs_existing_hmac and not endpoint.get("hmac"):
+    is_partial_hmac = new_hmac and "header" not in new_hmac
+    if is_partial_hmac and not endpoint.get("hmac"):
         return "without `hmac`"
     return None
 
@@ -256,7 +256,7 @@ def _show_dry_run(run: _Run, preview: BulkPreview, streams: Streams) -> None:
         raise CommandFailed(preview.error)
     _warn_of_totals(preview, streams)
     run.failures = preview.invalid
-    impact = preview.impact(customer_label)
+    impact = preview.impact(customer_label)  # The text shows customers' labels. The JSON below keeps their IDs.
     lines = _describe_impact(impact) if run.targets else []
     lines.append("Nothing was changed.")
     document = {"dry_run": True, **run.document(), "impact": preview.impact(), "warnings": run.retry_warnings}

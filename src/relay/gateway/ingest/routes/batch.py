@@ -120,10 +120,10 @@ class BatchHandler(IngestHandler):
             await self._senders.recheck(authenticated.caller)
         self._appender.submit_batch(submissions)
         outcomes = [await item.outcome if isinstance(item, Submission) else item for item in prepared]
-        stored = sum(isinstance(outcome, Stored) for outcome in outcomes)
-        if trace is not None and stored:
+        stored_count = sum(isinstance(outcome, Stored) for outcome in outcomes)
+        if trace is not None and stored_count:
             trace.record_publish(
-                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
+                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored_count
             )
         if is_atomic and (problem := _first_problem(outcomes)):
             raise ProblemError(problem)
@@ -179,7 +179,8 @@ class BatchHandler(IngestHandler):
         validated: Sequence[Validated | Problem],
     ) -> list[Submission | Problem]:
         """Build the submissions. Hashing the payloads takes time, so let other requests run in between."""
-        entropy, built_bytes = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted)), 0
+        entropy = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted))  # The random bytes for all the events' IDs.
+        built_bytes = 0
         prepared: list[Submission | Problem] = []
         for index, (caller, event, result) in enumerate(zip(callers, posted, validated, strict=True)):
             if isinstance(result, Problem):
@@ -237,7 +238,10 @@ def _posted_event(
     forwarded: Forwarded,
     defaults: EventOptions,
 ) -> PostedEvent | Problem:
-    """Combine an element with the request's headers, which supply its defaults. A problem is returned unchanged."""
+    """Combine an element with the request's headers, which supply its defaults. A problem is returned unchanged.
+
+    `forwarded` has the headers to store with the event.
+    """
     if isinstance(element, BatchEvent):
         key = effective_key(authenticated, element.event_id, index)
         return PostedEvent(
@@ -253,14 +257,14 @@ def _posted_event(
             channels=defaults.channels if element.channels is None else element.channels,
         )
     if isinstance(element, BatchCloudEvent):
-        event, forwarded = element.event, with_ordering_key(forwarded, defaults.ordering_key)
+        event = element.event
         return PostedEvent(
             event.type,
             event.id,
             event.key,
             STRUCTURED_CONTENT_TYPE,
             element.payload,
-            forwarded,
+            with_ordering_key(forwarded, defaults.ordering_key),
             subject_digest=defaults.subject_digest,
             deliver_at=defaults.deliver_at,
             channels=defaults.channels,

@@ -55,7 +55,8 @@ class MskLogin:
             raise SendFailed(results.misconfigured(f"{broker} is not an Amazon MSK hostname, so use an access key"))
         network = self._network
         with _as_cluster_error():
-            key = await self._keys.get(client.Attempt(network.request, network.clock, *attempt))
+            aws_attempt = client.Attempt(network.request, network.clock, attempt.deadline, attempt.timestamp)
+            key = await self._keys.get(aws_attempt)
         token = msk_token(key, self._region, attempt.timestamp, self._user_agent)
         with _redacting(token, key.session_token):
             await _present(connection, token)
