@@ -53,7 +53,7 @@ class RedisStreams:
         self, address: BrokerAddress, *, consumer: str, emit: Listener, gone_seconds: float = CONSUMER_IDLE_SECONDS
     ) -> None:
         self._address, self._consumer, self._emit = address, consumer, emit
-        self._gone_seconds = gone_seconds
+        self._consumer_idle_seconds = gone_seconds
         self._client = RedisClient(address)
         self._response_timeout = response_timeout(address)
         self._claim_cursor = _START
@@ -91,8 +91,8 @@ class RedisStreams:
             await self._with_timeout(lambda: self._run(ACK_AND_DELETE, *messages))
 
     async def backlog(self) -> BrokerBacklog:
-        unread, pending, age = await self._with_timeout(lambda: self._run(BACKLOG, MAX_UNREAD_COUNT))
-        return BrokerBacklog(unread, pending, age / 1000)
+        unread, pending, age_ms = await self._with_timeout(lambda: self._run(BACKLOG, MAX_UNREAD_COUNT))
+        return BrokerBacklog(unread, pending, age_ms / 1000)
 
     async def server_info(self) -> ServerFacts:
         return await self._with_timeout(self._client.server_info)
@@ -124,10 +124,12 @@ class RedisStreams:
 
     async def _claim(self, idle_seconds: float, count: int) -> Entries:
         """Take over the next idle messages. The same round trip repairs the group and removes idle consumers."""
-        stream, idle, gone = self._address.stream, round(idle_seconds * 1000), round(self._gone_seconds * 1000)
-        claim = ("XAUTOCLAIM", stream, GROUP, self._consumer, idle, self._claim_cursor, "COUNT", count)
+        stream = self._address.stream
+        message_idle_ms = round(idle_seconds * 1000)
+        consumer_idle_ms = round(self._consumer_idle_seconds * 1000)
+        claim = ("XAUTOCLAIM", stream, GROUP, self._consumer, message_idle_ms, self._claim_cursor, "COUNT", count)
         repair = ("EVAL", REPAIR_GROUP, 1, stream, GROUP)
-        remove_idle = ("EVAL", REMOVE_CONSUMERS, 1, stream, GROUP, gone, "")
+        remove_idle = ("EVAL", REMOVE_CONSUMERS, 1, stream, GROUP, consumer_idle_ms, "")
         _, claimed, _ = await self._client.execute_all((repair, claim, remove_idle))
         self._claim_cursor, entries = parse_xautoclaim(claimed)
         return entries

@@ -75,14 +75,15 @@ class ConnectionSetup:
                 curl.setopt(pycurl.PROXYHEADER, [f"Proxy-Authorization: {authorization.expose()}"])
 
     def reset(self) -> None:
-        """Forget the attempts to connect."""
+        """Clear the outcome of the previous attempts to connect."""
         self.opened_connection = self.lost_pinned_addresses = False
         self._rejection: EgressRejection | None = None  # Why the egress policy rejected an address.
         self._local_error = ""  # Why a socket could not be created.
 
     def set_route(self, route: UrlRoute) -> None:
         """Set the URL and the addresses of the next request."""
-        self._route, pin = route, route.pin
+        self._route = route
+        pin = route.pin
         assert pin is not None, "the route must be resolved before a transfer uses it"
         if pin is not self._pin:
             self._curl.setopt(pycurl.URL, pin.url)
@@ -177,6 +178,7 @@ class ConnectionSetup:
         Return 1 (abort) for a hostname, or 0 (continue) for an IP address.
         """
         pin = self._proxy_pin or self._pin
+        # If `pin.resolve` is empty, libcurl was given an IP address, so it needs no lookup.
         self.lost_pinned_addresses = pin is None or bool(pin.resolve)
         return int(self.lost_pinned_addresses)
 

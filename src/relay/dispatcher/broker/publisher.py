@@ -34,7 +34,7 @@ MAX_PAUSE_SECONDS = 0.1
 """Maximum pause between database scans while published deliveries remain unclaimed. It doubles from `PACE_SECONDS`."""
 
 IDLE_TO_SCAN_RATIO = 4
-"""After a scan of all endpoints finds nothing new, the publisher pauses for this multiple of the scan's duration.
+"""After a round finds nothing new, the publisher pauses for this multiple of the time that its scans took.
 
 The pause is capped at `KEEPALIVE_SECONDS`. It limits database load when thousands of endpoints hang.
 """
@@ -91,7 +91,7 @@ class BrokerPublisher:
         self._config = config
         self._runtime = runtime
         self._emit = emit
-        self._rejected_id: UUID | None = None
+        self._rejected_id: UUID | None = None  # A delivery id from the last publish, if that publish failed.
         self._reset()
 
     def _reset(self) -> None:
@@ -99,24 +99,28 @@ class BrokerPublisher:
         # The scan's cursor. It returns to `FIRST_ENDPOINT` at the end of a round.
         self._after = FIRST_ENDPOINT
         self._has_several_pages = False
-        # Maps each endpoint to read ahead of the scan to its fan-out: the number of endpoints reported with it.
+        # The endpoints to read before the next scan. Each value is a fan-out: the number of endpoints in the same call
+        # to `prioritize`.
         self._prioritized: dict[UUID, int] = {}
         self._announced_in_round = 0
-        self._scan_seconds = 0.0
+        self._scan_seconds = 0.0  # The time that this round's scans have taken.
         self._pause = PACE_SECONDS
         self._backlog_checked_at = self._runtime.monotonic()
         # Set only during a sweep. Unclaimed ids that were published before this time are published again.
         self._stale_before: float | None = None
 
     def prioritize(self, endpoints: Sequence[UUID]) -> None:
-        """Report new deliveries, so that they need not wait for the scan to pass other endpoints' backlogs."""
+        """Note endpoints that have new deliveries, so that they are read without waiting for their page's scan."""
         if self._has_several_pages and len(self._prioritized) < self._config.max_announced:
             self._prioritized |= {endpoint: len(endpoints) for endpoint in endpoints if endpoint not in self._announced}
 
     async def _select_prioritized(self, session: PublisherSession) -> list[UUID]:
-        """Return the ids to publish for one page of endpoints, smallest fan-outs first. The scan finds the rest."""
-        sizes, self._prioritized = self._prioritized, {}
-        endpoints = sorted(sizes, key=sizes.__getitem__)[:MAX_OPEN_ENDPOINTS]
+        """Return the delivery ids to publish for the prioritized endpoints.
+
+        Only one page of endpoints is read, those with the smallest fan-outs. Later scans find the others.
+        """
+        fan_outs, self._prioritized = self._prioritized, {}
+        endpoints = sorted(fan_outs, key=fan_outs.__getitem__)[:MAX_OPEN_ENDPOINTS]
         queues = await session.read(endpoints, max_per_endpoint=MAX_PER_ENDPOINT) if endpoints else ()
         return self._announced.select_from(queues, self._runtime.monotonic())
 
@@ -163,6 +167,7 @@ class BrokerPublisher:
                 await self._pace(scanned_at)
 
     async def _end_round(self, session: PublisherSession) -> None:
+        """End any sweep, schedule the next one if it is due, and wait for work if the round published nothing."""
         if self._stale_before is not None:
             self._stale_before = None
             self._emit_success(Loop.SWEEP, self._announced_in_round)
@@ -187,32 +192,31 @@ class BrokerPublisher:
             await self._runtime.sleep(MAX_PAUSE_SECONDS)
 
     async def _announce(self, session: PublisherSession, now: float) -> bool:
-        """Scan the next page of endpoints and publish the ids of their newly due deliveries. Return whether any were
-        found.
-        """
-        fresh = await self._select_prioritized(session)
+        """Scan the next page of endpoints and publish their newly due deliveries. Return whether there were any."""
+        delivery_ids = await self._select_prioritized(session)
         scan = await session.scan(after=self._after, max_per_endpoint=MAX_PER_ENDPOINT)
         self._scan_seconds += self._runtime.monotonic() - now
         # A limit blocks one of the endpoints, and the database has no record of that yet.
         if scan.is_unmarked:
             await self._mark_blocked(self._after)
-        fresh += self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
+        delivery_ids += self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
         self._after = scan.resume_after
+        # If one page holds every endpoint, both cursors are `FIRST_ENDPOINT`.
         self._has_several_pages = scan.after != scan.resume_after
-        if fresh:
+        if delivery_ids:
             try:
-                await self._broker.announce(split_into_messages(fresh))
+                await self._broker.announce(split_into_messages(delivery_ids))
             except BrokerUnavailable:
-                self._rejected_id = fresh[0]
+                self._rejected_id = delivery_ids[0]
                 raise
-            self._announced_in_round += len(fresh)
+            self._announced_in_round += len(delivery_ids)
             self._pause = PACE_SECONDS
-        self._emit_success(Loop.PUBLISHER, len(fresh))
-        return bool(fresh)
+        self._emit_success(Loop.PUBLISHER, len(delivery_ids))
+        return bool(delivery_ids)
 
     async def _wait_for_work(self, session: PublisherSession) -> None:
         """Sleep until there may be new deliveries to publish."""
-        if self._announced.size:
+        if self._announced.size:  # Published deliveries remain unclaimed.
             pause = max(self._pause, IDLE_TO_SCAN_RATIO * self._scan_seconds)
             await self._wakeup.wait(min(pause, KEEPALIVE_SECONDS))
             self._pause = min(2 * self._pause, MAX_PAUSE_SECONDS)
@@ -224,7 +228,7 @@ class BrokerPublisher:
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:
-        """Make the next full scan republish old, unclaimed delivery ids, in case their messages were lost."""
+        """Make the next round republish old, unclaimed delivery ids, in case their messages were lost."""
         now = self._runtime.monotonic()
         if not self._announced.size or now < self._backlog_checked_at + self._config.backlog_check_seconds:
             return
@@ -248,4 +252,5 @@ class BrokerPublisher:
             await self._runtime.sleep(remaining)
 
     def _emit_success(self, loop: Loop, handled: int = 0) -> None:
+        """Report that `loop` is working. An idle loop reports this too."""
         self._emit(LoopSucceeded(loop, handled))

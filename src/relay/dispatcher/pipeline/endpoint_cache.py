@@ -59,7 +59,7 @@ class CachedEndpoint:
     # The most concurrency that the endpoint keeps while it is failing.
     failing_limit: int = 1
     rate_per_second: float = 0.0
-    # None if each attempt is one HTTP request.
+    # Creates the connector that makes the endpoint's attempts. None if each attempt is one HTTP request.
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
     public_only: bool = False
@@ -70,7 +70,8 @@ class CachedEndpoint:
     vendor_failing_limit: int = 1
     # The only source whose events the endpoint receives, if it has one.
     source: str | None = None
-    # When only a vendor could use that source's name. Events from version 0.3.0 have no other sign of their origin.
+    # The period in which only a vendor could use that source's name. Events from version 0.3.0 have no other sign that
+    # a vendor sent them.
     unmarked_period: UnmarkedPeriod | None = None
     # The source's options and secrets, for `sign_as_vendor`.
     vendor: SigningSource | None = None
@@ -101,6 +102,7 @@ class UnusableEndpoint:
 
 Prepare = Callable[[Destination], PreparedDestination]
 
+# Endpoints with equal rules share one object.
 _shared_status_rules = lru_cache(StatusRules)
 
 
@@ -171,7 +173,7 @@ class EndpointCache:
         is_svix = found.signature is SignatureProfile.SVIX
         is_webhook = DRIVERS[found.transport].is_webhook
         is_handler = is_webhook and found.test_retry is not None
-        for_vendors = vendor_retry_on(found.retry_on, is_webhook=is_webhook)
+        retry_on_for_vendors = vendor_retry_on(found.retry_on, is_webhook=is_webhook)
         return CachedEndpoint(
             endpoint,
             found.tenant,
@@ -190,7 +192,7 @@ class EndpointCache:
             found.tls,
             found.public_only,
             found if found.had_script else None,
-            _shared_status_rules(for_vendors, found.success_statuses, is_svix, retries_blocked=is_webhook),
+            _shared_status_rules(retry_on_for_vendors, found.success_statuses, is_svix, retries_blocked=is_webhook),
             found.vendor_failing_limit,
             found.source,
             found.unmarked_period,

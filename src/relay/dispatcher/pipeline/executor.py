@@ -63,7 +63,7 @@ class Executor:
         self.sender: DeliverySender | None = None
 
     def send(self, ready: Sequence[InFlightDelivery]) -> None:
-        """Submit admitted deliveries to the sender."""
+        """Submit deliveries to the sender. They must be admitted, which means that they hold concurrency slots."""
         entropy = self._runtime.entropy(TRACE_ENTROPY_BYTES * len(ready))
         requests: list[tuple[InFlightDelivery, Outgoing]] = []
         for index, delivery in enumerate(ready):
@@ -152,6 +152,8 @@ class Executor:
     def _record(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         claimed, endpoint = delivery.claimed, delivery.endpoint
         assert delivery.started_at is not None, "received a result for a delivery that was never started"
+        # `decide_success` returns None for a failure. A free attempt is a circuit breaker probe that a user asked for,
+        # and does not count toward the retry policy.
         decision = decide_success(result, endpoint.ack, endpoint.status_rules) or decide(
             result,
             ack=endpoint.ack,
@@ -165,31 +167,36 @@ class Executor:
             now=_database_time(delivery, now),
             rules=delivery.status_rules,
         )
-        if isinstance(decision.verdict, HandBack):
+        if isinstance(decision.verdict, HandBack):  # The send failed on this machine, so it is not an attempt.
             self.failures.add(claimed, endpoint, result.detail, keep_waiting=result.lacks_capacity)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
-        if TEST_MARK not in claimed.forwarded and not delivery.is_handler_test:
+        is_test = TEST_MARK in claimed.forwarded or delivery.is_handler_test
+        if not is_test:
             self._update_limits(delivery, result, decision, now)
 
     def _update_limits(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, now: float) -> None:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if (feedback := decision.endpoint_feedback) is None or delivery.queue is None:
             return
-        queues, seconds, is_complete = self.in_flight.queues, now - delivery.claimed_at, result.error_class is None
-        if delivery.endpoint.adaptive_limit and (feedback.hold_seconds or not (feedback.responded and is_complete)):
-            is_error = not feedback.responded and may_be_occasional(decision.reason, result.status_code)
-            if is_error and queues.tolerate_error(delivery.queue, now):
+        queues, endpoint = self.in_flight.queues, delivery.endpoint
+        seconds = now - delivery.claimed_at
+        is_complete = result.error_class is None
+        has_full_response = feedback.responded and is_complete
+        if endpoint.adaptive_limit and (feedback.hold_seconds or not has_full_response):
+            # With `adaptive_concurrency`, an occasional error leaves the limit as it is.
+            is_tolerable = not feedback.responded and may_be_occasional(decision.reason, result.status_code)
+            if is_tolerable and queues.tolerate_error(delivery.queue, now):
                 return
             queues.note_trouble(delivery.queue, now)
-        if feedback.hold_seconds:
+        if feedback.hold_seconds:  # Sending to the endpoint is suspended for that long.
             queues.on_throttle(delivery.queue, now)
-        elif feedback.responded and is_complete and (most := delivery.endpoint.adaptive_limit):
-            queues.on_timed_response(delivery.queue, now, seconds=seconds, max_in_flight=most)
+        elif has_full_response and endpoint.adaptive_limit:
+            queues.on_timed_response(delivery.queue, now, seconds=seconds, max_in_flight=endpoint.adaptive_limit)
         elif feedback.responded:
             queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
-            endpoint = delivery.endpoint
+            # A failing endpoint keeps enough slots for `pace` first attempts per second, up to `limit`.
             pace = endpoint.rate_per_second if delivery.claimed.is_breaker_open else FIRST_ATTEMPTS_PER_SECOND
             limit = endpoint.vendor_failing_limit if delivery.has_vendor_retries else endpoint.failing_limit
             queues.on_failure(delivery.queue, now, at_least=slots_after_failure(result, limit, pace))
@@ -208,6 +215,7 @@ class Executor:
             self.in_flight.finish(delivery)
             self._recorder.dead_letter_unsent([delivery.lease], DeadReason.SOURCE_CHANGED, OTHER_SOURCE)
         elif (size := len(claimed.payload)) > self._max_payload_bytes and size > size_limit(claimed.forwarded, 0):
+            # The payload exceeds both the installation's limit and any larger limit that is stored with the event.
             self.dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > delivery.retry.max_attempts and not repeats_lost_attempt(
             delivery.retry, claimed.generation_attempt, claimed.cut_short_tries
@@ -253,7 +261,8 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
 def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
     """Return whether an endpoint that is tied to one source may get this event.
 
-    It may not if an application of the same name sent it, or if it is older than the vendor source's `replaced_at`.
+    A matching source name is not enough in two cases. The event may be from an application that had the vendor source's
+    name. Or it may be older than the source's `replaced_at`, which means that another account's secret accepted it.
     """
     if claimed.source != endpoint.source:
         return may_receive(endpoint.source, claimed.source)

@@ -23,7 +23,7 @@ class InternalFailures:
         self._recorder = recorder
         self._runtime = runtime
         self._emit = emit
-        self._unlogged = 0
+        self._unlogged_failures = 0
         self._logged_at: float | None = None
 
     def add(
@@ -42,7 +42,8 @@ class InternalFailures:
         exception to log, if there was one. With `keep_waiting`, the delivery is always requeued.
         `is_unsigned` means that Relay could not sign as the vendor, which counts toward the endpoint's health.
         """
-        lease, last_error = (claimed.id, claimed.lease_token), f"{ErrorClass.LOCAL}: {cause}"
+        lease = (claimed.id, claimed.lease_token)
+        last_error = f"{ErrorClass.LOCAL}: {cause}"
         delay = internal_failure.next_delay(event_policy(endpoint.retry, claimed.forwarded), claimed.internal_failures)
         if delay is None and keep_waiting:
             delay = internal_failure.DELAYS[-1]
@@ -57,9 +58,9 @@ class InternalFailures:
 
     def _log(self, claimed: ClaimedDelivery, endpoint: EndpointRef, cause: str) -> None:
         """Log the first failure immediately, and later ones periodically."""
-        self._unlogged += 1
+        self._unlogged_failures += 1
         now = self._runtime.monotonic()
         if self._logged_at is None or now - self._logged_at >= LOG_INTERVAL_SECONDS:
             self._logged_at = now
-            self._emit(SendsFailedLocally(endpoint, self._unlogged, cause, claimed.id))
-            self._unlogged = 0
+            self._emit(SendsFailedLocally(endpoint, self._unlogged_failures, cause, claimed.id))
+            self._unlogged_failures = 0

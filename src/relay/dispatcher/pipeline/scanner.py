@@ -19,6 +19,8 @@ MIN_INTERVAL_SECONDS = 0.010
 """Minimum time between the starts of two scans."""
 
 SLOW_SECONDS = 0.030
+"""A page that takes longer than this is slow."""
+
 NARROW_SECONDS, MAX_NARROW_SECONDS = 2.0, 60.0
 NARROW_TO_WIDE_RATIO = 40.0
 """Scans stay narrow for this multiple of the time that a wide scan spent on its slow pages.
@@ -63,7 +65,7 @@ class Scanner:
         self._started_at = self._ended_at = float("-inf")
         self._is_narrow = False
         self._narrow_until = 0.0
-        self._scan, self._last_wide = _ScanTime(), _ScanTime()
+        self._scan_time, self._last_wide_time = _ScanTime(), _ScanTime()
 
     def request(self) -> None:
         """Ask for a scan. If one is in progress, another follows it."""
@@ -78,30 +80,38 @@ class Scanner:
 
     async def next_page(self) -> ScanPage:
         """Read the next page, starting a scan if none is in progress. Raises `StoreUnavailable`."""
-        started, is_first = self._monotonic(), self._after == FIRST_ENDPOINT
-        if is_first:
+        started = self._monotonic()
+        is_first_page = self._after == FIRST_ENDPOINT
+        if is_first_page:
             self._is_narrow = started < self._narrow_until
         page = await self._store.page(self._after, narrow=self._is_narrow, horizon_seconds=self.horizon_seconds)
-        if is_first:
-            self._is_requested, self._started_at, self._scan = False, started, _ScanTime()
-        self._after, self._ended_at = page.resume_after, self._monotonic()
+        if is_first_page:
+            self._is_requested = False
+            self._started_at = started
+            self._scan_time = _ScanTime()
+        self._after = page.resume_after
+        self._ended_at = self._monotonic()
         seconds = self._ended_at - started
-        self._scan.total += seconds
+        self._scan_time.total += seconds
         if seconds > self._slow_seconds:
-            self._scan.in_slow_pages += seconds
-        if self._after == FIRST_ENDPOINT:
+            self._scan_time.in_slow_pages += seconds
+        is_last_page = self._after == FIRST_ENDPOINT
+        if is_last_page:
             if not self._is_narrow:
                 self._finish_wide_scan()
-        elif self._is_narrow and self._scan.total > self._last_wide.total:
-            # A narrow scan also visits idle endpoints. With very many of them, a wide scan is cheaper.
-            self._after, self._is_requested, self._narrow_until = FIRST_ENDPOINT, True, 0.0
+        elif self._is_narrow and self._scan_time.total > self._last_wide_time.total:
+            # A narrow scan also visits idle endpoints. With very many of them, a wide scan is cheaper, so start one.
+            self._after = FIRST_ENDPOINT
+            self._is_requested = True
+            self._narrow_until = 0.0
         return page
 
     def _finish_wide_scan(self) -> None:
-        if self._scan.in_slow_pages:
-            # Use the faster of the last two. A single slow scan usually means a stall, after which rows arrive late and
-            # need another wide scan soon.
-            seconds = min(self._scan.in_slow_pages, self._last_wide.in_slow_pages)
-            pause = min(NARROW_TO_WIDE_RATIO * seconds, MAX_NARROW_SECONDS)
-            self._narrow_until = self._ended_at + max(self._narrow_seconds, pause)
-        self._last_wide = self._scan
+        """Switch to narrow scans for a while if the wide scan had slow pages."""
+        if self._scan_time.in_slow_pages:
+            # Use the faster of the last two wide scans. A single slow scan usually means a stall, after which rows
+            # arrive late and need another wide scan soon.
+            seconds = min(self._scan_time.in_slow_pages, self._last_wide_time.in_slow_pages)
+            scaled_seconds = min(NARROW_TO_WIDE_RATIO * seconds, MAX_NARROW_SECONDS)
+            self._narrow_until = self._ended_at + max(self._narrow_seconds, scaled_seconds)
+        self._last_wide_time = self._scan_time

@@ -1,7 +1,8 @@
 """Run endpoints' scripts on claimed deliveries, before the executor signs and sends them.
 
-A delivery keeps its slots while it waits here, and leaves before its lease gets too short for the request. Only a few
-of a tenant's deliveries wait here for a slow script. The others return to their queues, which is not a failure.
+A delivery is "admitted" once it has its concurrency slots, and it keeps them while it waits here. It returns to its
+queue if the rest of its lease becomes too short for the request. Only a few of a tenant's deliveries may wait for a
+slow script. The others also return to their queues, which is not a failure.
 
 Each run of a script is stored before anything is sent. This "pins" the script's revision: retries use the same one,
 even if this process dies. After an error, the delivery is requeued or dead-lettered. It is never sent untransformed.
@@ -120,8 +121,8 @@ class Transformer:
         try:
             if not self._executor.reject_unsendable(delivery, self._runtime.monotonic()):
                 size = len(delivery.claimed.payload)
-                turn = payload_memory.turn(delivery.endpoint.tenant, size, payload_memory.SANDBOX_WEIGHT)
-                async with asyncio.timeout(self._spare_seconds(delivery)), turn:
+                memory_reservation = payload_memory.turn(delivery.endpoint.tenant, size, payload_memory.SANDBOX_WEIGHT)
+                async with asyncio.timeout(self._spare_seconds(delivery)), memory_reservation:
                     await self._transform(delivery, pinned)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             self._requeue(delivery, error)
@@ -130,10 +131,11 @@ class Transformer:
             self._on_settled()
 
     async def _transform(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
+        """Run the script, store the run, and act on its outcome. `pinned` is the delivery's earlier run, if any."""
         claimed, destination = delivery.claimed, delivery.endpoint.scripted
         assert destination is not None, "only endpoints with a script are submitted"
         revision = await self._choose_revision(destination, pinned)
-        if revision is None:
+        if revision is None:  # The endpoint no longer has a script.
             self._executor.send([delivery])
             return
         script = await self._scripts.get(destination, revision)
@@ -141,29 +143,34 @@ class Transformer:
             detail = f"revision {revision} of the script is no longer stored"
             self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, detail)
             return
-        if script.code == PLACEHOLDER_CODE:
+        if script.code == PLACEHOLDER_CODE:  # The Svix-compatible API set up a transformation without code.
             self._executor.send([delivery])
             return
         given = script_input(destination, claimed, max_json_values())
         limit = size_limit(claimed.forwarded, self._max_payload_bytes)
         run_script = partial(self._pool.run, destination.tenant, script, max_body_bytes=limit)
         result = await run_script(given)
-        outcome = hide_from_customer(script, given, result.outcome) if destination.organization else result.outcome
+        outcome = result.outcome
+        if destination.organization:  # The endpoint is a customer's.
+            outcome = hide_from_customer(script, given, outcome)
         if script.by_customer and chooses_url(outcome, given) and await self._is_restricted(destination, revision):
             outcome = restrict_to_public(outcome, self._egress)
         outcome = await with_chat_message(destination.transport, script, given, outcome, run_script)
         run = describe_run(outcome, generation=claimed.generation, attempt=claimed.attempt, revision=revision)
         if isinstance(outcome, Transformed) and not self._executor.in_flight.replace_payload(delivery, outcome.body):
             self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)
-        elif run.repeats(pinned) or await self._runs.add(delivery.lease, run):
+            return
+        is_stored = run.repeats(pinned) or await self._runs.add(delivery.lease, run)
+        if is_stored:
             self._apply(delivery, destination, script, outcome)
-        else:
+        else:  # The lease was lost.
             self._executor.release(delivery, HandBackReason.LEASE)
 
     async def _choose_revision(self, destination: Destination, pinned: ScriptRun | None) -> int | None:
-        """Return the pinned revision, unless the variables have changed since. They may hold a revoked token.
+        """Return the script's revision to run: the pinned one if there is one, and otherwise the current one.
 
-        The current variables are never given to earlier code, which may have another author.
+        If the script's variables have changed, return the current revision, because the old ones may hold a revoked
+        token. The current variables are never given to earlier code, which may have another author.
         """
         current = destination.transformation_revision
         if pinned is None:
@@ -197,11 +204,11 @@ class Transformer:
         elif isinstance(outcome, ScriptFailure):
             # The message may quote a variable or a token in the URL, which its readers may not be allowed to see.
             message = message_redactor(script, script_input(destination, delivery.claimed)).redact(outcome.message)
-            error = prepared.read(SendResult(detail=message))
+            redacted = prepared.read(SendResult(detail=message))
             if outcome.is_limit and delivery.queue is not None:
                 # Like a receiver that hangs, a runaway script may use only the slots for failing endpoints.
                 self._queues.on_failure(delivery.queue, self._runtime.monotonic())
-            failure = replace(outcome, message=error.detail[:MAX_ERROR_LENGTH])
+            failure = replace(outcome, message=redacted.detail[:MAX_ERROR_LENGTH])
             self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, failure.description)
         else:
             self._executor.cancel(delivery)
@@ -211,6 +218,11 @@ class Transformer:
         return delivery.lease_ends_at - delivery.endpoint.prepared.timeout_seconds - self._runtime.monotonic()
 
     def _requeue(self, delivery: InFlightDelivery, error: Exception) -> None:
+        """Return the delivery to its queue after an error.
+
+        A timeout, full payload memory or a busy script worker only delays it. Any other error counts as an internal
+        failure, which may dead-letter the delivery.
+        """
         if isinstance(error, TimeoutError):
             self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
             return

@@ -94,7 +94,7 @@ def _parse_valid(text: str) -> KafkaUrl:
 def _msk_errors(url: KafkaUrl, aws: AwsCredentials) -> Iterator[tuple[str, str]]:
     if aws.endpoint_url is not None:
         yield "aws/endpoint_url", "The endpoint's URL names the brokers. Omit `endpoint_url`."
-    # Otherwise, another server would receive a token that is signed with credentials that Relay obtained.
+    # Without an access key, Relay signs the login token with credentials that it obtained. Only MSK may receive it.
     if aws.access_key is None and not (url.tls and url.msk_region):
         yield "aws", "Use kafkas:// with the brokers' hostnames from Amazon MSK. Other addresses need an access key."
     elif not (url.region or url.msk_region):

@@ -37,7 +37,8 @@ class CloseAndBlockReasons:
             if len(unread) < size:
                 return
             if frame := _CLOSE_OR_BLOCKED.match(unread, 0, size):
-                start, length = frame.end(), frame["length"][0]
+                start = frame.end()
+                length = frame["length"][0]  # The value of the single length byte.
                 text = unread[start : start + length].decode(errors="replace")
                 if frame["close"]:
                     self.close_reason = text

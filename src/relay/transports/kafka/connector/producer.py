@@ -3,9 +3,12 @@
 Concurrent attempts share one metadata lookup and one connection per leader. Nothing is resent in the background, so
 Relay writes no record after its attempt has ended.
 
-A message for a failing partition first waits within its attempt, which covers a broker's clean shutdown. A longer wait
-would take the slots of the healthy partitions, so the delivery then returns to its queue without using an attempt.
-Attempts fail only when the outage has lasted longer than the election of a new leader should.
+The handling of a message for a failing partition depends on the length of the outage:
+
+1. At first, the message waits within its attempt. This covers a broker's clean shutdown.
+2. A longer wait would take the healthy partitions' concurrency slots, so the delivery is then deferred: it returns to
+   its queue without using an attempt.
+3. Attempts fail only when the outage has lasted longer than the election of a new leader should.
 """
 
 from __future__ import annotations
@@ -47,7 +50,8 @@ Kafka notices a dead broker after 9 seconds, or after 18 with ZooKeeper.
 """
 
 DEFERRAL_SECONDS, MAX_DEFERRAL_SECONDS = 0.5, 10.0
-"""A deferral is a multiple of the first value, up to the second."""
+"""A deferral lasts a multiple of `DEFERRAL_SECONDS`, up to `MAX_DEFERRAL_SECONDS`."""
+
 DEFERRALS_PER_SECOND = 200
 """Deferred deliveries return at this rate. Claiming a large backlog again and again would delay healthy partitions."""
 
@@ -67,18 +71,20 @@ class Producer:
         self._cluster = cluster
         self._log_in = log_in
         self._metadata: Metadata | None = None
-        self._expires_at = -math.inf
+        self._metadata_expires_at = -math.inf
         self._lookup: asyncio.Task[Metadata] | None = None
         self._appenders: dict[Broker, asyncio.Task[Appender]] = {}
         self._last_failure: SendResult | None = None
-        self._deferred_until = -math.inf
+        self._deferred_until = -math.inf  # When the most recently deferred delivery is due, before rounding.
 
     async def send(self, message: Message, /, *, deadline: float) -> SendResult:
         try:
             return await self._send(message, Attempt(deadline, message.timestamp))
         except SendFailed as error:
-            # The attempts that shared a connection or a lookup get the same object, which counts as one failure.
-            is_repeat, self._last_failure = error.result is self._last_failure, error.result
+            # Attempts that shared a connection or a lookup get the same result object. The circuit breaker should count
+            # it once, so the repeats set `spares_endpoint`.
+            is_repeat = error.result is self._last_failure
+            self._last_failure = error.result
             return error.result._replace(spares_endpoint=True) if is_repeat else error.result
 
     async def close(self) -> None:
@@ -91,7 +97,8 @@ class Producer:
                 outcome.connection.close()
 
     async def _send(self, message: Message, attempt: Attempt) -> SendResult:
-        # No new try starts in the second half of the attempt, so that it has time to finish.
+        """Append the message to its partition. Retry within this attempt while the partition's outage is short."""
+        # No retry starts in the second half of the attempt, because it might not have time to finish.
         last_try_at = attempt.deadline - message.timeout_seconds / 2
         while True:
             metadata = await self._current_metadata(message, attempt)
@@ -106,7 +113,7 @@ class Producer:
                 metadata.retry_at = min(metadata.retry_at, now + pause)
                 can_retry = error.can_resend and now < last_try_at
                 if can_retry and metadata.choose_partition(message) != partition:
-                    continue
+                    continue  # A message without an ordering key can use another partition at once.
                 outage_at_retry = outage + metadata.retry_at - now
                 if not can_retry or outage_at_retry > HANDOVER_SECONDS:
                     raise SendFailed(self._give_up(metadata, error, outage)) from error
@@ -121,7 +128,8 @@ class Producer:
         may_be_election = self._cluster.has_confirmed or error.code in (LEADER_NOT_AVAILABLE, NOT_LEADER)
         if error.can_resend and may_be_election and outage < ELECTION_SECONDS:
             return error.result._replace(defer_seconds=self._next_deferral())
-        # Only a missing leader is known to be the partition's own problem. Any other may affect the whole topic.
+        # Spare the endpoint if a partition is known to work. After a missing leader, it is enough that a partition is
+        # not failing, because only that error is known to be one partition's own problem.
         now = self._network.clock()
         spares_endpoint = self._cluster.has_working_partition(now)
         if not spares_endpoint and error.code == LEADER_NOT_AVAILABLE:
@@ -130,13 +138,17 @@ class Producer:
         return error.result._replace(spares_endpoint=True) if spares_endpoint else error.result
 
     def _next_deferral(self) -> float:
-        """Return the next delay. It is rounded, because the deliveries with the same delay share a database write."""
+        """Return a deferred delivery's delay, which puts it just after the previous deferred one.
+
+        The delay is rounded up, because the deliveries with the same delay share a database write.
+        """
         now = self._network.clock()
         seconds = min(max(self._deferred_until - now, 0) + 1 / DEFERRALS_PER_SECOND, MAX_DEFERRAL_SECONDS)
         self._deferred_until = now + seconds
         return math.ceil(seconds / DEFERRAL_SECONDS) * DEFERRAL_SECONDS
 
     async def _append(self, metadata: Metadata, partition: int, message: Message, attempt: Attempt) -> SendResult:
+        """Send the record to the partition's leader once. An unreachable leader fails all of its partitions."""
         if (known := metadata.failures.get(partition)) and known.can_resend:
             raise PartitionFailed(known.result, known.code)
         if (leader := metadata.leaders[partition]) is None:
@@ -148,7 +160,8 @@ class Producer:
             if error.result.error_class is ErrorClass.LOCAL:
                 raise
             if error.result.error_class not in _BROKER_DOWN:
-                self._expires_at = min(self._expires_at, self._network.clock() + MAX_PAUSE_SECONDS)
+                # The metadata may be outdated, so look it up again soon.
+                self._metadata_expires_at = min(self._metadata_expires_at, self._network.clock() + MAX_PAUSE_SECONDS)
                 raise
             unreachable = PartitionFailed(error.result)
             metadata.failures |= {
@@ -162,7 +175,7 @@ class Producer:
     async def _current_metadata(self, message: Message, attempt: Attempt) -> Metadata:
         """Return the cached metadata, unless it has expired or the message's partition needs a new lookup."""
         cached, now = self._metadata, self._network.clock()
-        if cached is not None and now < self._expires_at:
+        if cached is not None and now < self._metadata_expires_at:
             is_stale = now >= cached.retry_at and cached.partition_of_key(message) in cached.failures
             if not is_stale:
                 return cached
@@ -172,11 +185,11 @@ class Producer:
 
     async def _look_up(self, attempt: Attempt) -> Metadata:
         seconds = attempt.deadline - self._network.clock()
-        self._metadata = await discover(self._cluster, partial(self._ask, attempt), seconds)
-        self._expires_at = self._network.clock() + METADATA_SECONDS
+        self._metadata = await discover(self._cluster, partial(self._fetch_metadata_from, attempt), seconds)
+        self._metadata_expires_at = self._network.clock() + METADATA_SECONDS
         return self._metadata
 
-    async def _ask(self, attempt: Attempt, broker: Broker) -> Metadata:
+    async def _fetch_metadata_from(self, attempt: Attempt, broker: Broker) -> Metadata:
         connection = await self._connect(broker, attempt)
         try:
             return await fetch_metadata(connection, self._url.topic)
