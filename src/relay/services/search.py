@@ -55,7 +55,7 @@ async def search(ctx: Context, text: str) -> Matches:
 async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptPage) -> ReceiptShown | None:
     """Return the event whose ID is exactly the search text, or None unless there is exactly one.
 
-    If `first_page` of the search does not have every match, look the ID up directly.
+    `first_page` is the first page of the search's results. If more pages follow, look the ID up directly.
     """
     named = [receipt for receipt in first_page.data if _is_whole_id_match(receipt.match)]
     if first_page.next_cursor is not None and params.event_id in (None, params.search):
@@ -63,7 +63,7 @@ async def named_event(client: Client, params: ReceiptQuery, first_page: ReceiptP
         page = await list_receipts(client, by_id)
         if page.next_cursor is not None:
             return None
-        named = page.data or named  # The text may be a receipt or delivery ID.
+        named = page.data or named  # The lookup finds nothing if the text is a receipt or delivery ID.
     return named[0] if len(named) == 1 else None
 
 
@@ -97,18 +97,19 @@ async def name_endpoints(ctx: Context, endpoint_ids: Iterable[str | None]) -> di
 
 @query(portal=True)
 async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client:
-    """Return a client in the tenant that has a receipt or delivery, if `tenant` is `*` or names that tenant.
+    """Return a client that acts in the tenant that owns `resource`, which is a receipt or a delivery.
 
-    Otherwise the caller stays in its current tenant, so other tenants' resources return 404.
+    The client switches tenants only if `tenant` is `*` or names the owner. Otherwise the caller stays in its current
+    tenant, so other tenants' resources return 404.
     """
     unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant)
-    located = (
-        None if tenant is None else await ctx.deps.store(HistoryReader).lookup.by_id(visible_tenant(ctx), resource)
-    )
+    if tenant is None:
+        return unchanged
+    located = await ctx.deps.store(HistoryReader).lookup.by_id(visible_tenant(ctx), resource)
     if located is None or located.tenant == ctx.tenant:
         return unchanged
     owner = await ctx.deps.store(TenantStore).get(located.tenant)
-    if owner is None or not (tenant == ALL_TENANTS or names_tenant(tenant or "", owner.id, owner.config.uid)):
+    if owner is None or not (tenant == ALL_TENANTS or names_tenant(tenant, owner.id, owner.config.uid)):
         return unchanged
     caller = (await ctx.deps.authenticator.switch(ctx.caller, [owner.id]))[owner.id]
     if isinstance(caller, Problem):
@@ -124,7 +125,7 @@ async def _locate(ctx: Context, text: str) -> Located | None:
 async def _find_tenants(ctx: Context, text: str) -> list[str]:
     """Return the tenant with this id or uid, or else those whose name, uid or id contains the text."""
     within = visible_tenant(ctx)
-    for reference in svix_ids.customer_references(text):
+    for reference in svix_ids.customer_references(text):  # The text may also be a Svix application's id.
         found = await ctx.deps.store(TenantStore).get(reference, ctx.tenant)
         if found is not None and (within is None or within in (found.id, found.config.parent)):
             return [found.id]

@@ -1,7 +1,7 @@
 """Change API keys, sources and tenants, and make sure that the caller's own credential is still valid.
 
-All credentials share one version number, which is used for optimistic locking. Within a process, changes also take
-turns: each holds a lock while it runs. An apply is a run of `relay apply`, which makes many changes in one transaction.
+All credentials share one version number, which is used for optimistic locking. Within a process, each change also
+holds a lock while it runs. An apply is a run of `relay apply`, which makes many changes in one transaction.
 """
 
 from __future__ import annotations
@@ -47,7 +47,9 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, t
     try:
         if ctx.client.is_apply_step:
             return await change(ctx.caller.version)  # The apply checks the caller's credential when it commits.
-        return await (_in_turn if takes_turn else _with_retries)(ctx, change)
+        if takes_turn:
+            return await _with_lock(ctx, change)
+        return await _with_retries(ctx, change)
     except AdminKeyRequired:
         raise ProblemError(FIRST_KEY) from None
     except LastAdminKey:
@@ -71,11 +73,11 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, t
         raise invalid_field("tenant", "No tenant with that id exists.") from None
 
 
-async def _in_turn(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
+async def _with_lock(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
     """Run `change` under the process's lock. Release the lock while waiting for an apply, so others can proceed."""
     for _ in range(_MAX_ATTEMPTS):
         try:
-            async with _turn(ctx):
+            async with _change_lock(ctx):
                 return await _with_retries(ctx, change)
         except ApplyInProgress as error:
             await ctx.credentials.wait_for_apply(error.tenant)
@@ -83,7 +85,7 @@ async def _in_turn(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
 
 
 @asynccontextmanager
-async def _turn(ctx: Context) -> AsyncIterator[None]:
+async def _change_lock(ctx: Context) -> AsyncIterator[None]:
     lock = ctx.deps.authenticator.credential_cache.change_lock
     try:
         async with asyncio.timeout(ctx.deps.credential_turn_seconds):
@@ -101,7 +103,7 @@ async def apply_source_change(
 ) -> T:
     """Like `apply_change`, but reject the change if `secret_version` is given and is no longer the source's.
 
-    A rotation between the check and the write changes the credentials' version, which repeats both.
+    A rotation between the check and the write changes the credentials' version, so the check and the write run again.
     """
 
     async def checked(credentials_version: int) -> T:

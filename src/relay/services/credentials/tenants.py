@@ -44,6 +44,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 _BY_ID = paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode()))
 
 _MAX_PUT_RACES = 5
+"""How many times `put_customer` tries while other requests create or delete the same customer."""
 
 _PORTAL_SCOPE_FIELDS = frozenset({"name", "uid", "metadata", "notification_emails"})
 _NOTICE_FIELDS = frozenset({"notification_emails", "notify_after_seconds"})
@@ -74,8 +75,12 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
 
 @command(Scope.ADMIN, Scope.PORTAL)
 async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tuple[TenantShown, bool]:
-    """Create or update the customer with this uid, and return whether it is new. A customer's id only updates."""
-    if not reference.startswith(ID_PREFIX):
+    """Create or update the customer with this uid. Return the customer, and whether it is new.
+
+    If `reference` is an id instead of a uid, the customer must already exist.
+    """
+    is_uid = not reference.startswith(ID_PREFIX)
+    if is_uid:
         await _require_organization(ctx, "uid")
     require_manager(ctx)
 
@@ -86,7 +91,7 @@ async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tu
             raise invalid_field("uid", "The uid differs from the customer's. Omit it, or use PATCH to change it.")
         return with_fields(ctx, config, change, inherited)
 
-    initial = None if reference.startswith(ID_PREFIX) else _initial_customer(ctx, reference)
+    initial = _initial_customer(ctx, reference) if is_uid else None
     for _ in range(_MAX_PUT_RACES):
         try:
             if initial is None:
@@ -123,16 +128,16 @@ async def list_tenants(ctx: Context, params: TenantQuery) -> TenantPage:
 
 
 def visible_tenant(ctx: Context) -> str | None:
-    """Return the tenant that the caller can list together with its customers, or None if it can list all tenants."""
+    """Return the tenant to which the caller's lists are limited, along with its customers. None means no limit."""
     return None if ctx.is_operator and not ctx.manages_own_customers else ctx.tenant
 
 
 async def load_tenant_page(ctx: Context, params: TenantQuery) -> tuple[Sequence[TenantRow], str | None]:
-    listing = paging.Paginator("tenants", _BY_ID, tuple(filter(None, (params.kind, params.search))))
-    after = "" if params.cursor is None else listing.read_cursor(params.cursor)
-    only = visible_tenant(ctx)
-    rows = await ctx.tenants.page(only, kind=params.kind, search=params.search, after=after, limit=params.limit + 1)
-    return listing.page(rows, params.limit, lambda tenant: tenant.id)
+    paginator = paging.Paginator("tenants", _BY_ID, tuple(filter(None, (params.kind, params.search))))
+    after = "" if params.cursor is None else paginator.read_cursor(params.cursor)
+    within = visible_tenant(ctx)
+    rows = await ctx.tenants.page(within, kind=params.kind, search=params.search, after=after, limit=params.limit + 1)
+    return paginator.page(rows, params.limit, lambda tenant: tenant.id)
 
 
 @command(Scope.ADMIN, Scope.PORTAL)
@@ -244,7 +249,10 @@ async def _parent_defaults(
 def with_fields(
     ctx: Context, config: TenantConfig, request: TenantNew | TenantChange, inherited: Mapping[str, Any] | None = None
 ) -> TenantConfig:
-    """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict."""
+    """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict.
+
+    `inherited` is the organization's endpoint defaults. A customer without defaults of its own starts from them.
+    """
     require_settable(ctx, config, request.model_fields_set)
     _check_name_change(config.name, request.name)
     _check_uid_change(config.uid, request.uid)
@@ -257,7 +265,7 @@ def with_fields(
         given["notification_emails"] = tuple(without_duplicates(request.notification_emails or []))
     if request.portal is not None:
         given["portal"] = request.portal.applied_to(config.portal or PortalSettings())
-    if request.kind is TenantKind.STANDARD:
+    if request.kind is TenantKind.STANDARD:  # Converting to a standard tenant clears these two settings.
         given.setdefault("portal", None)
         given.setdefault("endpoint_defaults", None)
     elif (request.kind or config.kind) is TenantKind.ORGANIZATION:
@@ -270,7 +278,7 @@ def with_fields(
 
 
 def _checked(changed: TenantConfig, given: Mapping[str, Any]) -> TenantConfig:
-    """Validate the settings for the tenant's kind, and reset those that it does not have."""
+    """Validate the settings. Unless the tenant is an organization, reset those that only an organization has."""
     if changed.kind is TenantKind.ORGANIZATION and given.get("operational_events") is False:
         raise invalid_field("operational_events", "An organization always receives operational events.")
     if changed.kind is not TenantKind.ORGANIZATION:
@@ -318,17 +326,20 @@ async def _write(
 
 
 async def _require_organization(ctx: Context, field: str) -> None:
-    """Raise `ProblemError` unless the caller acts in an organization: `invalid` for an operator, or `scope_missing`."""
+    """Raise `ProblemError` unless the caller acts in an organization.
+
+    An operator gets `invalid` for `field`. Anyone else gets `scope_missing`.
+    """
     if ctx.is_organization:
         return
     cause = f"A customer needs an organization, and {ctx.tenant} is not one."
     convert = f"`relay admin tenants update {ctx.tenant} --kind organization --restrict-customer-keys`"
     effect = "Its keys can then act in its customers. The last flag restricts keys that you give to customers."
     if not ctx.is_operator:
-        if ctx.caller.organization is not None:
+        if ctx.caller.organization is not None:  # The caller acts in a customer.
             remedy = "Use the organization's key, and omit Relay-Tenant, --tenant and RELAY_TENANT."
-            missing = {} if ctx.caller.home else {"scope": str(Scope.OPERATOR)}
-            raise reject(ErrorCode.SCOPE_MISSING, f"{cause} {remedy}", **missing)
+            missing_scope = {} if ctx.caller.home else {"scope": str(Scope.OPERATOR)}
+            raise reject(ErrorCode.SCOPE_MISSING, f"{cause} {remedy}", **missing_scope)
         remedy = f"Your key cannot convert it. Use an organization's key, or ask an operator to run {convert}. {effect}"
         raise reject(ErrorCode.SCOPE_MISSING, f"{cause} {remedy}", scope=str(Scope.OPERATOR))
     if not (organizations := await _suggest_organizations(ctx)):
@@ -339,7 +350,7 @@ async def _require_organization(ctx: Context, field: str) -> None:
 
 
 async def _suggest_organizations(ctx: Context) -> list[str]:
-    """Return organizations that an operator may have meant. One who selected a standard tenant meant that tenant."""
+    """Return organizations that an operator may have meant. Suggest none if it selected a standard tenant."""
     if ctx.caller.organization is not None:
         return [ctx.caller.organization]
     if ctx.selected_tenant is not None:

@@ -39,9 +39,10 @@ class DeliveryQuery(PageQuery):
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
     # A cursor is valid only with the same filter values.
-    bound_to = (endpoint_id.hex, params.status, *filter(None, [params.state]))
-    listing = paging.Paginator("deliveries", paging.BY_ID, bound_to)
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    state_filter = (params.state,) if params.state else ()
+    bound_to = (endpoint_id.hex, params.status, *state_filter)
+    paginator = paging.Paginator("deliveries", paging.BY_ID, bound_to)
+    before = NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     status = None
     states = None if params.state is None else [params.state]
     if params.status == "failed":
@@ -53,6 +54,6 @@ async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery
     )
     return DeliveryPage(
         data=[endpoint_delivery(delivery) for delivery in page.items],
-        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        next_cursor=None if page.next is None else paginator.write_cursor(page.next),
         incomplete=page.next is not None and len(page.items) < params.limit,
     )

@@ -60,8 +60,10 @@ _SHOWN_CREDENTIALS = {name: (shown_model(credential) | None, ...) for name, cred
 
 
 def _response_field(option: Option) -> tuple[object, object]:
+    """Return the type and the Pydantic field of an option in a response."""
     examples = [option.default] if type(option.default) in (int, float) else None
-    return option.value_type | None if option.nullable else option.value_type, Field(examples=examples)
+    annotation = (option.value_type | None) if option.nullable else option.value_type
+    return annotation, Field(examples=examples)
 
 
 class VendorRules(ResponseModel):
@@ -190,7 +192,9 @@ def _vendor_rules(config: EndpointConfig, default_retry: RetryPolicy) -> VendorR
     own = endpoint_policy(default_retry, config)
     policy = own.for_vendors
     retry_on = vendor_retry_on(config.retry_on, is_webhook=DRIVERS[config.transport].is_webhook)
-    if policy is None or (policy, retry_on, BreakerHolds.RETRIES) == (own, config.retry_on, config.breaker_holds):
+    if policy is None:
+        return None
+    if policy == own and retry_on == config.retry_on and config.breaker_holds == BreakerHolds.RETRIES:
         return None
     retry = config.retry if policy.schedule and config.retry else policy.numbers()
     return VendorRules(retry=retry, retry_on=retry_on, breaker_holds=BreakerHolds.RETRIES)

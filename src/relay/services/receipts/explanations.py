@@ -1,7 +1,8 @@
 """Explain an unacknowledged delivery: its state, its last attempt, and what happens next.
 
-An attempt's result comes from the attempt's own record until that expires, because a delivery's `last_error` also holds
-other causes. A try is an attempt, or a failure inside Relay that left no attempt on record.
+A try is an attempt, or a failure inside Relay that left no attempt on record. An attempt's result is read from the
+attempt's own record. The delivery's `last_error` also holds other causes, so it replaces that record only after the
+record expires.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ _DEAD_LETTER_CAUSES = {
 
 _RESULT_LOST = (ErrorClass.LEASE_EXPIRED, ErrorClass.CUT_SHORT)
 
-# For these reasons, `last_error` describes the reason itself. Any attempt's error follows "; last error: ".
+# For these dead-letter reasons, `last_error` describes the reason. Any attempt's error follows "; last error: ".
 _REPLACE_LAST_ERROR = (
     DeadReason.TOO_OLD,
     DeadReason.ENDPOINT_DISABLED,
@@ -101,8 +102,10 @@ def explain_deliveries(receipt: ReceiptView, evidence: Evidence) -> list[tuple[D
 
 
 def _rank(delivery: DeliveryView, explanation: Explanation) -> int:
-    """Rank a code by urgency. An unknown code is a dead letter's reason or a limit, and ranks with the last of them."""
-    return _RANK.get(explanation.code, _RANK[Code.SOURCE_CHANGED if delivery.dead_reason else Code.RATE_LIMIT])
+    """Return the explanation's rank. The most urgent has the lowest."""
+    # An unknown code is a dead letter's reason or a limit. It ranks with the least urgent known code of its kind.
+    fallback = Code.SOURCE_CHANGED if delivery.dead_reason else Code.RATE_LIMIT
+    return _RANK.get(explanation.code, _RANK[fallback])
 
 
 def _explain(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> Explanation:
@@ -126,13 +129,13 @@ def _may_have_arrived(delivery: DeliveryView, last: LastAttempt | None) -> bool:
     if last is None and (error := _stored_error(delivery)):
         is_rejected = delivery.dead_reason in (DeadReason.PERMANENT_FAILURE, DeadReason.TRANSFORMATION_FAILED)
         return delivery.attempts > 0 and not is_rejected and _error_code(error) in (None, *_RESULT_LOST)
-    if last is None or last.number < delivery.attempts:
+    if last is None or last.number < delivery.attempts:  # The latest attempt, if any, has no recorded result.
         return delivery.attempts > 0
     return _was_received(delivery, last) or last.error_class in _RESULT_LOST
 
 
 def _was_received(delivery: DeliveryView, last: LastAttempt) -> bool:
-    """Return whether an attempt succeeded with a request. One that its script canceled succeeds without any."""
+    """Return whether the attempt sent a request and succeeded. If a script cancels it, it succeeds without one."""
     run = find_run(delivery.script_runs, generation=last.generation, attempt=last.number)
     return last.succeeded and (run is None or run.result is not RunResult.CANCELED)
 
@@ -144,7 +147,9 @@ def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
         return _dead_letter(receipt, delivery, delivery.dead_reason)
     if delivery.status is DeliveryStatus.IN_FLIGHT:
         return _in_flight(delivery, facts)
-    return _stopped_endpoint(delivery, facts) or _out_of_turn(receipt, delivery, facts) or _waiting(delivery, facts)
+    return (
+        _stopped_endpoint(delivery, facts) or _waiting_for_order(receipt, delivery, facts) or _waiting(delivery, facts)
+    )
 
 
 def _erased(delivery: DeliveryView, last: LastAttempt | None) -> Finding:
@@ -189,24 +194,26 @@ def _in_flight(delivery: DeliveryView, facts: DeliveryEvidence) -> Finding:
 
 
 def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> Finding | None:
-    dying = "The delivery is about to move to the dead-letter queue."
+    about_to_fail = "The delivery is about to move to the dead-letter queue."
     resume = "Resume the endpoint to continue."
     if facts.awaits_dead_letter:
         resume = "Resume the endpoint, and resend or discard the dead letter that is ahead of this event."
     if delivery.endpoint_removed:
-        return Finding(Code.ENDPOINT_REMOVED, "the endpoint was removed", dying)
+        return Finding(Code.ENDPOINT_REMOVED, "the endpoint was removed", about_to_fail)
     if delivery.endpoint_state is EndpointState.PAUSED:
         return Finding(Code.PAUSED, "the endpoint is paused", resume)
     if delivery.endpoint_state is EndpointState.DISABLED:
-        code, next_step = (Code.ENDPOINT_DISABLED, dying) if facts.skips else (Code.HELD_WHILE_DISABLED, resume)
-        if facts.skips and (at := _wait_ends(delivery)):
-            code = Code.HELD_WHILE_DISABLED
+        cause = f"the endpoint is disabled{parenthesize(facts.state_reason)}"
+        if not facts.skips:  # The endpoint's `when_disabled` is not `skip`, so its deliveries wait.
+            return Finding(Code.HELD_WHILE_DISABLED, cause, resume)
+        if at := _wait_ends(delivery):
             next_step = f"Resume the endpoint before {at}, or the delivery moves to the dead-letter queue."
-        return Finding(code, f"the endpoint is disabled{parenthesize(facts.state_reason)}", next_step)
+            return Finding(Code.HELD_WHILE_DISABLED, cause, next_step)
+        return Finding(Code.ENDPOINT_DISABLED, cause, about_to_fail)
     return None
 
 
-def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> Finding | None:
+def _waiting_for_order(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> Finding | None:
     """Explain a delivery that waits because its endpoint receives events in order, or return None."""
     if facts.awaits_recovery and facts.has_dispatcher:
         return Finding(Code.ORDER, "the endpoint receives events in order, and a recovery is queuing its missed ones")
@@ -223,7 +230,7 @@ def _out_of_turn(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEv
     waits_for_deliver_at = bool(wait_ends) and receipt.deliver_at == delivery.scheduled_for
     plan = ""
     if facts.is_replaceable and not waits_for_deliver_at:
-        # Replacing an earlier event ends the endpoint's delay early, but never the event's own time.
+        # With `latest_only`, a replacement can end the endpoint's delay early. It never ends a wait for `deliver_at`.
         plan = "The endpoint then gets only the latest event of that key and type."
     elif wait_ends:
         plan = f"This event is not sent before {wait_ends}."
@@ -237,7 +244,10 @@ def _wait_ends(delivery: DeliveryView) -> str:
 
 
 def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> Finding:
-    """Examine a pending delivery to an active endpoint. Of its own delay and a limit, the longer one is the cause."""
+    """Explain a pending delivery to an active endpoint.
+
+    The delivery may wait both for its own due time and for a limit on the endpoint. The later of the two is the cause.
+    """
     at = format_timestamp((next_attempt_at(delivery) or delivery.held_until or delivery.due_at).isoformat())
     joins_backlog = f"It joins the endpoint's backlog at {format_timestamp(delivery.due_at.isoformat())}"
     if waiting_for(delivery) == WAITS_FOR_SCHEDULE:
@@ -246,7 +256,8 @@ def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> Finding:
         exception = ", unless a newer event replaces it" if facts.is_replaceable else ""
         return Finding(Code.SCHEDULED, "it is scheduled for later", f"{step}{exception}.")
     limit, until = delivery.held_reason, delivery.held_until
-    if not facts.is_due and (until is None or until <= delivery.due_at):
+    limit_ends_first = until is None or until <= delivery.due_at
+    if not facts.is_due and limit_ends_first:
         if _was_tried(delivery, facts):
             code, cause = Code.RETRY, "a retry is scheduled"
         else:
@@ -293,16 +304,18 @@ def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> tuple
         detail = mask_error(delivery.last_error, last.url if last else None)
         return f"The last try failed inside Relay{parenthesize(detail)}.", None
     is_sending = delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack
-    ended = delivery.attempts - 1 if is_sending else delivery.attempts  # The number of finished attempts.
-    if ended and last is None and (stored := _stored_error(delivery)):
+    finished_attempts = delivery.attempts - 1 if is_sending else delivery.attempts
+    if finished_attempts and last is None and (stored := _stored_error(delivery)):
         return f'The last error was "{shorten(stored)}".', _error_code(stored)
-    if ended > (last.number if last else 0):
-        return f"Attempt {ended} has no recorded result.", None
+    recorded_attempts = last.number if last else 0
+    if finished_attempts > recorded_attempts:
+        return f"Attempt {finished_attempts} has no recorded result.", None
     if last is None:
         return "", None
     attempt = "Attempt" if last.generation == delivery.generation else "Earlier, attempt"
     error = f"http_{last.status_code}" if last.status_code else last.error_class
-    return f"{attempt} {last.number} {_result(delivery, last)}.", None if last.succeeded else error
+    sentence = f"{attempt} {last.number} {_result(delivery, last)}."
+    return sentence, (None if last.succeeded else error)
 
 
 def _stored_error(delivery: DeliveryView) -> str:
@@ -320,6 +333,7 @@ def _error_code(stored: str) -> str | None:
 
 
 def _result(delivery: DeliveryView, last: LastAttempt) -> str:
+    """Return the rest of a sentence about the attempt, such as "returned 200"."""
     if not last.succeeded:
         error = mask_error(last.reason, last.url) or last.status_code or last.error_class
         return f'failed with "{shorten(str(error))}"' if error else "failed"

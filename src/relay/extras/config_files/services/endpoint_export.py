@@ -39,8 +39,8 @@ MASKED_SECRET = {"secret": MASK}
 async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
     """Return the endpoints by name.
 
-    The warnings about routing check only `MAX_CHECKED` endpoints. With `sources`, an endpoint beyond that number is
-    loaded only if it is linked to one of these sources or has the same name.
+    Pass `sources` to save memory. The warnings about routing check only `MAX_CHECKED` endpoints, so a later endpoint is
+    then loaded only if its name or its `source` is in `sources`.
     """
     loaded: list[Endpoint] = []
     async for endpoint in service.all_endpoints(ctx, ctx.tenant):
@@ -60,10 +60,11 @@ async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -
         exported[name] = export_endpoint(endpoint.config)
         if brief:
             defaults = default_fields(ctx, tenant, endpoint.config, exported[name], is_linked_to_vendor(endpoint))
-            inferred = {"transport": DEFAULT_TRANSPORT}
+            default_transport = {"transport": DEFAULT_TRANSPORT}
             if endpoint.config.source is None and named_sources(endpoint.config):
-                del defaults["source"]  # Without it, the entry would imply a link.
-            exported[name] = without_defaults(exported[name], defaults | inferred)
+                # Keep `source: null`. Without it, Relay would infer a source from the filter or the metadata.
+                del defaults["source"]
+            exported[name] = without_defaults(exported[name], defaults | default_transport)
         if endpoint.public_key and endpoint.config.signature is SignatureProfile.SVIX:
             exported[name]["key_type"] = ED25519_KEY_TYPE
         await ctx.deps.runtime.sleep(0)  # A large export must not stall other requests.
@@ -104,24 +105,32 @@ def tenant_handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaul
 def default_fields(ctx: Context, tenant: TenantConfig, old: EndpointConfig, fields: Fields, has_vendor: bool) -> Fields:
     """Return the default of each optional field, as an export of a new endpoint of the same kind would show it.
 
-    Some defaults depend on other fields, such as the URL. These come from the entry's `fields`, or else from `old`.
+    Some defaults depend on other fields, such as the URL. These come from the entry's `fields`, or else from `old`, the
+    stored configuration. `has_vendor` means that the endpoint's source is a vendor's.
+
+    The transport's defaults apply first. The tenant's defaults override them, and a handler's rules override both.
     """
     driver = DRIVERS[old.transport]
-    given: Fields = {"transport": Transport(old.transport)}
-    chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
-    types = fields.get("event_types")
-    defaults = for_own_endpoint(defaults_of(ctx.deps, tenant), types if isinstance(types, list) else old.event_types)
-    inherited = usable_defaults(defaults, chosen, is_webhook=driver.is_webhook)
-    blank = with_defaults(inherited, EndpointNew.model_construct(**given))
-    url = fields.get("url")
-    values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
+    entry_types, entry_url = fields.get("event_types"), fields.get("url")
+    event_types = entry_types if isinstance(entry_types, list) else old.event_types
+    url = entry_url if isinstance(entry_url, str) else old.url
+
+    # Build a request that sets only the transport, and fill in the tenant's defaults that suit this endpoint.
+    tenant_defaults = for_own_endpoint(defaults_of(ctx.deps, tenant), event_types)
+    endpoint_fields = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
+    inherited = usable_defaults(tenant_defaults, endpoint_fields, is_webhook=driver.is_webhook)
+    only_transport: Fields = {"transport": Transport(old.transport)}
+    request = with_defaults(inherited, EndpointNew.model_construct(**only_transport))
+
+    values = {**driver.defaults_for(url), **validation.given_fields(request)}
     adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
     in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
-    if has_vendor and DRIVERS[old.transport].is_webhook:
+    if has_vendor and driver.is_webhook:
         values |= tenant_handler_defaults(ctx, tenant).rules
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
-    required = {"url", "secret", "transport", *(credential.name for credential in driver.required_credentials)}
-    if defaults.get("channels") and not has_vendor:
-        required.add("channels")  # A reset would send the receiver another version of its payloads.
+
+    no_default = {"url", "secret", "transport", *(credential.name for credential in driver.required_credentials)}
+    if tenant_defaults.get("channels") and not has_vendor:
+        no_default.add("channels")  # A reset to the default would send the receiver another version of its payloads.
     exported = export_endpoint(EndpointConfig(**initial))
-    return {name: value for name, value in exported.items() if name not in required}
+    return {name: value for name, value in exported.items() if name not in no_default}

@@ -52,8 +52,8 @@ _VENDOR_DEFAULTS: Fields = {name: None for name in SETTING_NAMES if name != "hma
 async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
     """Return the sources by name.
 
-    Pass `needed` to save memory. The result then has the sources with those names, and otherwise only enough pages for
-    the warnings about routing, which check up to `MAX_CHECKED` sources.
+    Pass `needed` to save memory. Once more than `MAX_CHECKED` sources are loaded, which is all that the warnings about
+    routing check, only the sources with those names are added.
     """
     loaded: list[SourceRow] = []
     before = NEWEST
@@ -161,7 +161,7 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
         plan.supplied_secrets.add(name)
         plan.vendor_options[name] = options
-    if await ctx.credentials.is_open():
+    if await ctx.credentials.is_open():  # No credentials exist yet.
         raise ProblemError(FIRST_KEY)
     names = [field for field, value in fields.items() if value is not None]
     field_diffs = diff(None, fields | _MASKED_SECRET, names)
@@ -191,7 +191,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
         needs_rotation = False
     else:
         new, needs_rotation = await _check_vendor_change(ctx, plan, source, vendor, requested)
-    # Clear the old secret's mask, so that a mask in `new` counts as a change.
+    # `new` has a masked `secret` only if the update replaces it. Clear the old mask, so that this counts as a change.
     changed = differing(old | {"secret": None}, new)
     if changed:
         change = parse_body(SourceChange, {name: fields[name] for name in changed if name in fields})

@@ -79,7 +79,7 @@ async def require_registered(ctx: Context, event_types: list[str]) -> None:
 
 @query(portal=True)
 async def count_attempts(ctx: Context, endpoint_id: UUID, since: datetime, until: datetime) -> dict[str, int]:
-    """Count the attempts for the messages of a period, under the names of Svix's statuses."""
+    """Count the attempts for the events received in a period. The keys are Svix's names for the statuses."""
     return await ctx.deps.store(EndpointHealthReader).count_attempts(
         ctx.tenant, endpoint_id, first_at(since), first_at(until)
     )

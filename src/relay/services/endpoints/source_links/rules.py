@@ -5,7 +5,7 @@ caller who controls that secret decides what such an endpoint sends, and where. 
 `ProblemError`.
 
 - An endpoint follows its source's secret if it has `sign_as_vendor`, and its signature profile uses the same header as
-  the vendor. It then keeps a copy of that secret as its own.
+  the vendor. It then keeps a copy of that secret as its own. `follows_secret(config, None)` tests this for any vendor.
 - A secret's `origins` are the sources that have it, or once had it.
 - `is_customers` means that a customer's own key set the source's secret.
 - A request written for 0.4.0 has no link fields. `with_requested_link` infers them from its secret and filter.
@@ -50,7 +50,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 
 NEEDS_NEW_SECRET = "The endpoint no longer signs with the vendor's secret. Rotate its secret to get a new one."  # noqa: S105 - a warning
 
-_LINK = frozenset({"source", "sign_as_vendor"})
+_LINK_FIELDS = frozenset({"source", "sign_as_vendor"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,11 +90,11 @@ async def require_control(ctx: Context, endpoint: Endpoint, action: str) -> None
 
 
 async def require_readable_secret(ctx: Context, endpoint: Endpoint) -> None:
-    """Keep a copy of a vendor's secret from the customers who do not control it."""
+    """Stop a restricted customer from reading an endpoint's copy of a vendor's secret that it does not control."""
     if ctx.is_restricted:
         secrets, config = await _load_secrets(ctx, endpoint), endpoint.config
         is_copy = secrets.current.origins or follows_secret(config, secrets.vendor(config))
-        # Any other endpoint could get the organization's secret right after this check.
+        # An endpoint without `public_only` could get the organization's secret right after this check.
         if is_copy and not (config.public_only and secrets.are_controlled(ctx, config)):
             raise reject(
                 ErrorCode.SCOPE_MISSING, "The endpoint signs with its vendor's secret. Get it from the vendor."
@@ -104,12 +104,15 @@ async def require_readable_secret(ctx: Context, endpoint: Endpoint) -> None:
 async def validate_new(
     ctx: Context, body: EndpointNew, config: EndpointConfig, supplied: Secret | None
 ) -> tuple[EndpointConfig, Secret | None]:
-    """Return a new endpoint with its link, and the source's secret if the endpoint follows it."""
+    """Check a new endpoint's link, and infer one if the request has no link fields.
+
+    Return the configuration, and the source's secret if the endpoint follows it. `supplied` is the request's secret.
+    """
     if config.source is None and config.filter is None and not has_vendor_profile(config, None):
         return config, None
     vendors = await ctx.sources.vendor_secrets(ctx.tenant)
     await _check_link(ctx, config, vendors)
-    if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx):
+    if _LINK_FIELDS.isdisjoint(body.model_fields_set) and controls_secret(ctx):
         config = with_requested_link(config, supplied, vendors, WEBHOOKS)
     vendor = vendors.get(config.source or "")
     if vendor is None or vendor.secret is None or not follows_secret(config, vendor):
@@ -123,7 +126,11 @@ async def validate_new(
 async def validate_change(
     ctx: Context, endpoint: Endpoint, body: EndpointChange, change: ConfigChange
 ) -> tuple[ConfigChange, SecretRotation | None]:
-    """Return `change` with its effect on the link, and the rotation that gives or takes away the source's secret."""
+    """Check a change's effect on the link. `change` is a function from the old configuration to the new one.
+
+    Return a function that also sets the link and checks the caller's permission. Also return a rotation, if the
+    endpoint's secrets must be replaced because it gains or loses the source's secret.
+    """
     if body.model_fields_set.isdisjoint((*PROTECTED_FIELDS, "filter", "metadata")):
         return change, None
     old, secrets = endpoint.config, await _load_secrets(ctx, endpoint)
@@ -131,7 +138,7 @@ async def validate_change(
     starts_signing = new.sign_as_vendor and not old.sign_as_vendor
     if new.source != old.source or starts_signing:
         await _check_link(ctx, new, secrets.vendors)
-    if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx) and not old.sign_as_vendor:
+    if _LINK_FIELDS.isdisjoint(body.model_fields_set) and controls_secret(ctx) and not old.sign_as_vendor:
         # Infer a link only if this change is what implies it.
         before = with_requested_link(old, secrets.current.value, secrets.vendors, WEBHOOKS)
         after = with_requested_link(new, secrets.current.value, secrets.vendors, WEBHOOKS)
@@ -139,8 +146,8 @@ async def validate_change(
             new = after
 
     def apply(latest: EndpointConfig) -> EndpointConfig:
-        if any(getattr(latest, name) != getattr(old, name) for name in (*_LINK, "signature")):
-            raise EndpointChanged
+        if any(getattr(latest, name) != getattr(old, name) for name in (*_LINK_FIELDS, "signature")):
+            raise EndpointChanged  # A concurrent change has made the checks above obsolete.
         changed = replace(change(latest), source=new.source, sign_as_vendor=new.sign_as_vendor)
         for name in PROTECTED_FIELDS:
             if getattr(changed, name) != getattr(latest, name) and not secrets.are_controlled(ctx, latest):
@@ -151,7 +158,8 @@ async def validate_change(
         return changed
 
     secret = _secret_after(ctx, old, new, secrets)
-    return apply, None if secret is None else SecretRotation(ctx.new_id(), secret, 0.0)
+    rotation = None if secret is None else SecretRotation(ctx.new_id(), secret, overlap_seconds=0.0)
+    return apply, rotation
 
 
 async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> EndpointConfig:
@@ -165,19 +173,24 @@ async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> End
     if (follows_secret(config, vendor) or secrets.origins) and not secrets.are_controlled(ctx, config):
         raise _denied("rotate its secret")
     if not config.sign_as_vendor:
-        is_handler = controls_secret(ctx) and held_sources(config.url, secret, secrets.vendors)
-        return with_requested_link(config, secret, secrets.vendors, WEBHOOKS) if is_handler else config
-    is_own = vendor is not None and vendor.secret not in (None, secret)
-    return replace(config, sign_as_vendor=False) if is_own and follows_secret(config, vendor) else config
+        # A rotation to a source's secret may imply a link to that source.
+        if controls_secret(ctx) and held_sources(config.url, secret, secrets.vendors):
+            return with_requested_link(config, secret, secrets.vendors, WEBHOOKS)
+        return config
+    differs_from_source = vendor is not None and vendor.secret not in (None, secret)
+    if differs_from_source and follows_secret(config, vendor):
+        return replace(config, sign_as_vendor=False)
+    return config
 
 
 def implied_changes(body: EndpointNew | EndpointChange, old: EndpointConfig | None, new: EndpointConfig) -> list[str]:
-    """Report the link that Relay inferred from a request without the link's fields, or that it did not grant."""
-    if not _LINK.isdisjoint(body.model_fields_set):
+    """Return warnings for a request without link fields: that Relay inferred a link, or ignored 0.4.0's metadata."""
+    if not _LINK_FIELDS.isdisjoint(body.model_fields_set):
         return []
     old = old or replace(new, source=None, sign_as_vendor=False, metadata={})
     warnings = [*describe_link_change(old, new)]
-    if new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE)) and not new.sign_as_vendor:
+    sets_secret_source = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
+    if sets_secret_source and not new.sign_as_vendor:
         warnings.append(IGNORED_METADATA)
     return warnings
 
@@ -195,7 +208,7 @@ async def format_warnings(ctx: Context, endpoint: Endpoint) -> list[str]:
 def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[str]:
     """Warn about an inferred link, and about a new secret that replaced the copy of the vendor's."""
     warnings = implied_changes(body, old.config, new.config)
-    is_relinked = any(getattr(old.config, name) != getattr(new.config, name) for name in _LINK)
+    is_relinked = any(getattr(old.config, name) != getattr(new.config, name) for name in _LINK_FIELDS)
     is_rotated = old.previous_secret_expires_at != new.previous_secret_expires_at
     if is_relinked and is_rotated and not follows_secret(new.config, None):
         warnings.append(NEEDS_NEW_SECRET)
@@ -204,19 +217,23 @@ def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[
 
 def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secrets: _Secrets) -> Secret | None:
     """Return the secret that replaces all of the endpoint's secrets, or None if it keeps them."""
-    before, after = secrets.vendor(old), secrets.vendor(new)
-    followed, has_moved = follows_secret(old, before), new.source != old.source
-    if after is not None and after.secret is not None and follows_secret(new, after):
-        return after.secret if has_moved or not followed else None
-    if followed and (has_moved or not new.sign_as_vendor):
+    old_vendor, new_vendor = secrets.vendor(old), secrets.vendor(new)
+    was_following = follows_secret(old, old_vendor)
+    has_new_source = new.source != old.source
+    if new_vendor is not None and new_vendor.secret is not None and follows_secret(new, new_vendor):
+        return new_vendor.secret if has_new_source or not was_following else None
+    if was_following and (has_new_source or not new.sign_as_vendor):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac)
     # The endpoint must not take a copy of one source's secret to another source.
-    if has_moved and secrets.origins and all(origin.source != new.source for origin in secrets.origins):
-        return generate_secret(ctx, ed25519=False, hmac=new.hmac) if secrets.current.origins else secrets.current.value
+    if has_new_source and secrets.origins and all(origin.source != new.source for origin in secrets.origins):
+        if secrets.current.origins:
+            return generate_secret(ctx, ed25519=False, hmac=new.hmac)
+        return secrets.current.value  # Only the previous secret is a copy. A rotation to the current one drops it.
     return None
 
 
 async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) -> None:
+    """Raise `ProblemError` if the source does not exist, or if the endpoint may not sign as its vendor."""
     if config.source is None:
         return
     vendor = vendors.get(config.source)

@@ -1,4 +1,7 @@
-"""List and search events. A search for an exact id opens its receipt, and any other text is looked for in events."""
+"""List and search events. A search for an exact id opens its receipt. Any other text is searched for in events.
+
+A `listing` is the request for a page of the list: its filter fields and its cursors. The field `q` is the search text.
+"""
 
 from __future__ import annotations
 
@@ -43,11 +46,12 @@ SELECTED = "event"
 async def show_events(visit: PageVisit) -> Response:
     listing = read_listing(visit)
     text = listing.fields["q"]
-    is_new_search = bool(text) and not (listing.cursors or listing.resume)
+    is_first_page = not (listing.cursors or listing.resume)
+    is_new_search = bool(text) and is_first_page
     result, errors = await _list(visit, listing)
     if is_new_search:
-        if shortcut := await _shortcut(visit, listing, result):
-            return visit.with_cookie(RedirectResponse(shortcut, 303))
+        if shortcut_url := await _find_shortcut(visit, listing, result):
+            return visit.with_cookie(RedirectResponse(shortcut_url, 303))
         has_no_match = not (result.data or result.incomplete or errors)
         if has_no_match and text.startswith(ids.RECEIPT):
             errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
@@ -76,8 +80,11 @@ async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) 
         return ReceiptPage(data=[], next_cursor=None, searched_to=None), field_errors(rejection)
 
 
-async def _shortcut(visit: PageVisit, search: ListRequest, results: ReceiptPage) -> str | None:
-    """Return the URL of the event that the text names, or of the type filter if the text is an event type."""
+async def _find_shortcut(visit: PageVisit, search: ListRequest, results: ReceiptPage) -> str | None:
+    """Return a URL to open instead of the search results, or None.
+
+    If the search text is an event's id, open that event. If it is an event type, list the events of that type.
+    """
     if results.data or results.incomplete:  # An invalid filter has no results.
         event = await named_event(visit.organization_client, await event_query(visit, search), results)
         if event:
@@ -87,6 +94,7 @@ async def _shortcut(visit: PageVisit, search: ListRequest, results: ReceiptPage)
     text = search.fields["q"]
     by_type = replace(search, fields={**search.fields, "q": "", "type": text})
     page, _ = await _list(visit, by_type, limit=1)
+    # An incomplete page stopped early, so older events may still match.
     pattern_may_match = "*" in text and page.incomplete
     return by_type.url() if page.data or pattern_may_match else None
 
@@ -99,7 +107,7 @@ async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Event
 async def stream_events(visit: PageVisit) -> Response:
     """Stream the list's first page whenever it changes."""
     if visit.query("after"):
-        return ended_stream()  # The page is from a release that streamed single rows.
+        return ended_stream()  # Only a page from an earlier release, which streamed single rows, sends `after`.
     listing = read_listing(visit)
     await list_events(visit, listing, limit=1)  # Reject an invalid filter before the stream starts.
     key = ("events", listing.url())

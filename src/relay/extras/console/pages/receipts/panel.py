@@ -26,7 +26,7 @@ async def load_panel(visit: PageVisit, receipt_id: UUID, back: str) -> EventView
     """
     snapshot = await if_found(load_snapshot(visit.client, receipt_id, IN_PANEL))
     if snapshot is None:
-        owner = await client_in_owner(visit.client, receipt_id)  # A client in the customer that has the event.
+        owner = await client_in_owner(visit.client, receipt_id)  # A client that acts as the event's customer.
         if owner is None:
             raise not_found("receipt")
         visit = await visit.in_tenant(owner.caller.tenant)
