@@ -85,7 +85,7 @@ from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.queue.warm_up import warm_up_gateway
-from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
+from relay.store.replication.barrier import APPLICATION_NAME as BARRIER_SESSION
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, QuorumBarrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
@@ -108,12 +108,13 @@ NAME = "relay gateway"
 
 logger = logging.getLogger("relay")
 
-_APPENDING, _WAKING, _CHECKING = 2, 1, 1
-_BARRIER = GATEWAY_DIRECT_CONNECTIONS - _APPENDING - _WAKING - _CHECKING
-"""The number of database connections reserved for journal appends, wake-up notifications, readiness checks and waiting
-for replication. The API has a separate pool, so API load cannot delay ingest or fail health checks. Large requests
-take at most one of the append connections.
-"""
+# The sizes of the reserved database pools. The API has a separate pool, so API load cannot delay ingest or fail health
+# checks.
+_APPEND_POOL_SIZE = 2  # For journal appends. Large requests take at most one of these.
+_WAKEUP_POOL_SIZE = 1  # For the notifications that wake dispatchers.
+_CHECK_POOL_SIZE = 1  # For readiness checks.
+# For waiting for replication.
+_BARRIER_POOL_SIZE = GATEWAY_DIRECT_CONNECTIONS - _APPEND_POOL_SIZE - _WAKEUP_POOL_SIZE - _CHECK_POOL_SIZE
 
 API_SECONDS = 8.0
 """The timeout for an API request's database queries."""
@@ -133,6 +134,8 @@ class _Pools:
 
 @dataclass(frozen=True, slots=True)
 class _Parts:
+    """The running components from which `_deps` builds the services' dependencies."""
+
     gateway: Gateway
     authenticator: Authenticator
     validators: ValidatorPool
@@ -242,7 +245,8 @@ async def _serve(
         await loading
     finally:
         draining.cancel()
-        emit(ProcessStopped(Process.GATEWAY, await gateway.drain(LAST_APPENDS_SECONDS)))
+        unfinished_events = await gateway.drain(LAST_APPENDS_SECONDS)
+        emit(ProcessStopped(Process.GATEWAY, unfinished_events))
 
 
 async def _report_drain(stop: asyncio.Event, emit: Listener) -> None:
@@ -271,8 +275,10 @@ async def _warn_of_missing_key(credentials: CredentialStore, settings: Settings)
 
 
 def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
-    """Create the authenticator. Until a credential exists, it allows anonymous access if the gateway listens on
-    loopback, and has neither single sign-on nor a public URL for other machines.
+    """Create the authenticator.
+
+    Until a credential exists, it allows anonymous access if the gateway listens on loopback, and has neither single
+    sign-on nor a public URL for other machines.
     """
     reader = CredentialReader(pools.appends, vault, monotonic=runtime.monotonic)
     is_private = bound_address(work.listener).is_loopback and work.settings.oidc_issuer is None
@@ -405,10 +411,14 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
     """Open the worker's database pools. Their sizes add up to `RELAY_DATABASE_POOL`."""
     remaining = settings.database_pool - GATEWAY_DIRECT_CONNECTIONS
     async with (
-        installation.database(f"{NAME} appends", _APPENDING, timeout=APPEND_SECONDS) as appends,
-        installation.database(f"{NAME} wake-ups", _WAKING, commits=CommitMode.LAZY, timeout=APPEND_SECONDS) as wakeups,
-        installation.database(GATEWAY_SESSION, _CHECKING, timeout=API_SECONDS) as checks,
-        installation.database(BARRIER, _BARRIER, commits=CommitMode.SERVER_DEFAULT, timeout=APPEND_SECONDS) as barrier,
+        installation.database(f"{NAME} appends", _APPEND_POOL_SIZE, timeout=APPEND_SECONDS) as appends,
+        installation.database(
+            f"{NAME} wake-ups", _WAKEUP_POOL_SIZE, commits=CommitMode.LAZY, timeout=APPEND_SECONDS
+        ) as wakeups,
+        installation.database(GATEWAY_SESSION, _CHECK_POOL_SIZE, timeout=API_SECONDS) as checks,
+        installation.database(
+            BARRIER_SESSION, _BARRIER_POOL_SIZE, commits=CommitMode.SERVER_DEFAULT, timeout=APPEND_SECONDS
+        ) as barrier,
         installation.pooled(f"{NAME} api", remaining, timeout=API_SECONDS) as api,
     ):
         yield _Pools(appends, wakeups, checks, barrier, api)

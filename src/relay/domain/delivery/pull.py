@@ -1,12 +1,12 @@
 """The leases of pull consumers, and the attempts that end them.
 
 A pull consumer fetches deliveries from Relay's API. Each lease is one attempt. An ack completes the delivery. A nack
-schedules a retry by the endpoint's retry policy. An expired lease makes the delivery available at once, and only the
-attempt limit applies to it.
+schedules a retry by the endpoint's retry policy. After a lease expires, the delivery is available at once, and only
+the policy's attempt limit applies.
 
 When the lease on a batch expires, any of its deliveries may have crashed the consumer. That expiry therefore
-dead-letters none of them, and does not reduce the number of nacks that they may get. They are soon leased one at a
-time, so that only the one that causes the crash expires again.
+dead-letters none of them, and does not count when a later nack is checked against the attempt limit. They are soon
+leased one at a time, so that only the one that causes the crash expires again.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ DEFAULT_MAX_AGE_SECONDS = 7 * 86_400.0
 """A pull endpoint always has a maximum age. Otherwise, an abandoned one would keep its events forever."""
 
 LEASE_SYNTAX = "lse_([0-9a-f]{32})([0-9a-f]{32})"
+"""A lease as text: `lse_`, the delivery's id, and the lease token."""
 
 BATCH_EXPIRED = (
     f"{ErrorClass.LEASE_EXPIRED}: the consumer did not finish this delivery's batch before its lease expired"
@@ -60,7 +61,7 @@ class PullLease(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class LeasedDelivery:
-    """A delivery that is leased to a consumer. `held_seconds` is measured up to now."""
+    """A delivery that is leased to a consumer. `held_seconds` is the time since the claim."""
 
     id: UUID
     token: UUID
@@ -72,7 +73,7 @@ class LeasedDelivery:
     claimed_at: datetime
     attempt: int
     generation: int
-    generation_attempt: int
+    generation_attempt: int  # The attempt's number within this generation.
     held_seconds: float
     is_expired: bool
     is_from_vendor: bool = False
@@ -95,7 +96,8 @@ class LeasedDelivery:
 def isolate_after(policy: RetryPolicy) -> int:
     """Return the number of attempts after which a delivery whose lease expired is leased alone.
 
-    One expiry is usually a restart, and is not worth giving up batches for, unless only one attempt remains.
+    One expiry usually means that the consumer restarted, so the delivery gets a second batch, unless that would be its
+    last attempt.
     """
     return 2 if policy.max_attempts > 2 else 1
 
@@ -135,7 +137,8 @@ def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> 
 def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:
     """Return the attempt for an expired lease. It is retried at once until the attempts run out.
 
-    A vendor's event can have a longer policy. It then gets a few immediate retries, and that policy's delays afterward.
+    A vendor's event can have a longer policy, `policy.for_vendors`. Such an event gets at most the default number of
+    immediate attempts. Its later retries follow the longer policy's delays.
     """
     delay: float | None
     vendor_policy = policy.for_vendors if leased.is_from_vendor else None
@@ -143,7 +146,8 @@ def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecor
     if leased.is_in_batch or leased.generation_attempt < immediate_attempts:
         delay = 0.0
     elif vendor_policy and leased.generation_attempt - leased.batch_expiries < vendor_policy.max_attempts:
-        # Further immediate retries would use up the attempts long before the window ends.
+        # More immediate retries would use up the attempts long before the policy's retry window ends. The last
+        # immediate attempt counts as failure 1, so the delays start with the shortest.
         failures = leased.generation_attempt - immediate_attempts + 1
         delay = next_retry_delay(vendor_policy, failed_attempt=failures, draw=_NO_JITTER)
     else:

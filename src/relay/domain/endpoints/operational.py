@@ -21,7 +21,10 @@ _RECEIVER_DEFAULTS = frozenset({
     "ack", "delay_seconds", "disable_after_seconds", "latest_only", "max_age_seconds", "method", "on_dead_letter",
     "ordering", "success_statuses", "when_disabled",
 })  # fmt: skip
-"""The defaults that describe a customer's receiver, or that could drop a notice or hold it behind another."""
+"""The default options that an endpoint for notices does not inherit.
+
+They describe a customer's receiver, or they could drop a notice or hold it behind another.
+"""
 
 
 class OperationalEvents(StrEnum):
@@ -29,7 +32,7 @@ class OperationalEvents(StrEnum):
 
     ON = "on"
     OFF = "off"
-    CUSTOMER = "customer"
+    CUSTOMER = "customer"  # The tenant is a customer, which never gets them.
 
 
 def wants_only_notices(event_types: Sequence[str]) -> bool:
@@ -37,7 +40,7 @@ def wants_only_notices(event_types: Sequence[str]) -> bool:
 
 
 def for_own_endpoint(defaults: Mapping[str, Any], event_types: Sequence[str]) -> Mapping[str, Any]:
-    """Return the defaults for an organization's own endpoint. One that only gets notices skips `_RECEIVER_DEFAULTS`.
+    """Return the defaults for an organization's own endpoint, without `_RECEIVER_DEFAULTS` if it gets only notices.
 
     A customer's endpoint gets all the defaults, whatever its types.
     """

@@ -1,6 +1,6 @@
 """Decide which rejected requests to keep for a retry, and which parts of them.
 
-A vendor's request can be rejected only because the source has the wrong secret. Relay can keep it as a "rejection", and
+A vendor's authentic request is rejected if the source has the wrong secret. Relay can keep it as a "rejection", and
 verify it again after the secret is fixed. A "repeat" is another copy of a request that is already kept.
 
 Relay cannot tell a forged request from an authentic one that met a wrong secret. It therefore never evicts a kept
@@ -32,7 +32,7 @@ MAX_DAYS = 7
 RETRIED_HEADER = marks.RETRIED
 
 _MAX_TEST_BYTES = 8 * 1024
-"""A larger unverified body is no handshake, so it is not parsed."""
+"""The largest body that `is_verification_test` parses. A vendor's handshake is never larger."""
 
 _NEVER_AN_EVENT = frozenset(
     {
@@ -43,7 +43,7 @@ _NEVER_AN_EVENT = frozenset(
     }
 )
 SCANNER_CAUSES = (Rejection.METHOD_NOT_ALLOWED, Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED)
-"""The causes for which the requests of a bot that probes URLs are rejected."""
+"""The typical causes of rejection for a bot that probes URLs."""
 _UNLIKELY_TO_PASS = frozenset({Rejection.SIGNATURE_MISSING, Rejection.SIGNATURE_MALFORMED, Rejection.TIMESTAMP_STALE})
 
 _UNNEEDED_HEADERS = (
@@ -119,7 +119,7 @@ class Usage:
 
 
 class Retried(StrEnum):
-    """What became of a kept request that passed verification."""
+    """The outcome of a kept request that passed verification."""
 
     ACCEPTED = "accepted"
     DUPLICATE = "duplicate"
@@ -132,7 +132,7 @@ def awaits_challenge(provider: Provider, cause: Rejection) -> bool:
 
 
 def is_verification_test(provider: Provider, request: VendorRequest, cause: Rejection) -> bool:
-    """Return whether the vendor may have signed the request wrongly on purpose."""
+    """Return whether the request may be a handshake that the vendor signed wrongly on purpose, to check for a 401."""
     if not provider.tests_verification or cause.status != 401 or len(request.body) > _MAX_TEST_BYTES:
         return False
     return provider.signed_handshake is not None and provider.signed_handshake(request, "") is not None

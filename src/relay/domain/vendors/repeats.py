@@ -1,8 +1,8 @@
 """Recognize the copies of one rejected vendor request, which Relay keeps so that it can verify them again later.
 
 A vendor signs each copy again, and any copy may be forged. One stored "rejection" therefore holds the body once, with
-the headers of every later copy (its "repeats"). A retry verifies the copies until one passes. A copy that does not fit
-starts another rejection.
+the headers of every later copy (its "repeats"). A retry verifies the copies until one passes. A copy that exceeds the
+limits on repeats starts another rejection.
 """
 
 from __future__ import annotations
@@ -22,9 +22,13 @@ from relay.domain.vendors.rejections import KeptRequest, NewRejection
 MAX_REPEATS = 100
 MAX_REPEAT_BYTES = 64 * 1024
 MAX_VERIFIED_BYTES = 64 * 1024 * 1024
-"""The bounds for one rejection's repeats. A retry may hash the body for each of them."""
+"""The limits on one rejection's repeats: their number, their total size, and the bytes that a retry verifies.
 
-# A source's options may not name the header that tells its events apart. Proxies set `x-request-id`, so it is not here.
+A retry may hash the body once for each repeat.
+"""
+
+# Matches headers that usually identify an event, such as `x-github-delivery` or `webhook-id`, in case the source's
+# options do not name them. It leaves out `x-request-id`, because proxies set that.
 _NAMES_AN_EVENT = re.compile(
     rb"(?:delivery|event|message|notification|topic|webhook)(?:[-_]?(?:id|key|name|type|uuid))?$|idempotency"
 )
@@ -48,9 +52,10 @@ class RequestCopy(msgspec.Struct, frozen=True):
 
 def event_headers(options: VendorOptions, request: KeptRequest) -> tuple[tuple[bytes, bytes], ...]:
     """Return the headers that can tell two events with the same body apart."""
-    types = [part for entry in options.types for part in entry]
-    places = (*options.ids, *types, options.subject_from, options.ordering_key_from)
-    names = {place.name for place in places if isinstance(place, TypeHeader)}
+    # These options say where to find an event's id, type, subject and ordering key. A `TypeHeader` names a header.
+    type_locations = [part for entry in options.types for part in entry]
+    locations = (*options.ids, *type_locations, options.subject_from, options.ordering_key_from)
+    names = {location.name for location in locations if isinstance(location, TypeHeader)}
     names |= {*options.forward_headers, options.provider.hook_header, "content-type", "content-encoding"}
     headers = []
     for name, value in request.headers:
@@ -66,7 +71,11 @@ def repeat_fingerprint(options: VendorOptions, request: KeptRequest, scope: str)
 
 
 def stored_fingerprint(options: VendorOptions, request: KeptRequest, cause: Rejection) -> bytes:
-    """Keep unsigned and stale copies apart, so that they neither hide nor renew the warning about a wrong secret."""
+    """Return the fingerprint under which a rejected request is stored.
+
+    Copies that suggest a wrong secret get a different fingerprint from the others, such as unsigned and stale ones.
+    The others then neither hide nor renew the warning about a wrong secret.
+    """
     return repeat_fingerprint(options, request, "secret" if cause in _WRONG_SECRET else "other")
 
 
@@ -77,7 +86,7 @@ def max_repeats(request: KeptRequest, size_limit: int) -> int:
 
 
 def add_repeat(repeats: Sequence[RequestCopy], new: NewRejection) -> Sequence[RequestCopy] | None:
-    """Return the repeats with this one among them, or None if it does not fit."""
+    """Return `repeats` with the new copy added, unless it is already there. Return None if it exceeds a limit."""
     repeat = RequestCopy(new.received_at, new.request).with_body(b"")
     if any(earlier.request == repeat.request for earlier in repeats):
         return repeats
@@ -90,5 +99,5 @@ def size_of(repeats: Sequence[RequestCopy]) -> int:
 
 
 def shown_cause(causes: Sequence[str]) -> str:
-    """Choose among the causes of a request's copies, so that a forged copy cannot hide a wrong secret."""
+    """Choose which copy's cause to show. A wrong secret takes precedence, so that a forged copy cannot hide it."""
     return next((cause for cause in causes if cause in _WRONG_SECRET), causes[0])

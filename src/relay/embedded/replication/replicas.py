@@ -167,6 +167,7 @@ class EmbeddedReplicas:
         self._space.step(running, progress.report)
 
     def _cluster(self, name: str) -> Path:
+        """Return a server's PostgreSQL data directory."""
         return ServerPaths(self._data_dir, name).cluster
 
     def _read_roles(self) -> ServerRoles:
@@ -202,11 +203,12 @@ class EmbeddedReplicas:
         return all(healthy) and self._monitor(primary, others, standby_progress)
 
     def _restart(self, name: str, progress: StartupProgress) -> None:
+        """Start a server that is not running, either for the first time or after it stopped."""
         server = self._server(name)
         if server.started:
             progress.report(f"Server {name} stopped unexpectedly. Restarting it")
         server.stop()  # Release the dead server's resources.
-        self._space = None  # A new keeper checks everything again.
+        self._space = None  # Make `_keep_space` check every server again.
         server.start_with(progress)
         if self._group is not None:
             create_slots(server.client(), self._group.others(name))

@@ -95,7 +95,7 @@ class AuthMiddleware:
         if scope["method"] not in READ_METHODS:
             require_quorum(self._deps.barrier)
         scope = {**scope, CALLER: authenticated.caller}
-        if authenticated.body is not None:
+        if authenticated.body is not None:  # The authenticator has read the body to verify its signature.
             receive = _replay(authenticated.body, receive)
             scope[ErrorMiddleware.REQUEST_BODY] = RequestBody.from_scope(scope, receive)
         await self._app(scope, receive, send)
@@ -108,7 +108,8 @@ class AuthMiddleware:
             mark_authenticated(scope)
             require_permission(authenticated.caller, required)
             if scope["method"] not in READ_METHODS:
-                await self._reuse_guard.check(authenticated, unsigned_parts_fingerprint(scope["path"], None, None))
+                fingerprint = unsigned_parts_fingerprint(scope["path"], idempotency_key=None, event_type=None)
+                await self._reuse_guard.check(authenticated, fingerprint)
             return authenticated
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error)) from None

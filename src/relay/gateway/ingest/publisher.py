@@ -96,7 +96,7 @@ class JournalPublisher:
 
     def _build(self, caller: Caller, posted: PostedEvent, validated: Validated, hops: int = 0) -> Submission:
         arrived = self.runtime.monotonic()
-        request = RequestInfo(caller, self.runtime.now(), arrived, arrived, hops)
+        request = RequestInfo(caller, received_at=self.runtime.now(), arrived=arrived, validated=arrived, hops=hops)
         return build_submission(request, posted, validated, self.runtime.entropy(ids.ENTROPY_BYTES), self.runtime)
 
     async def _accept(self, submission: Submission) -> Idempotent[EventAccepted]:
@@ -117,6 +117,14 @@ def _parse(event: NewEvent) -> PostedEvent:
     content_type = read_any_content_type({CONTENT_TYPE: event.content_type.encode()})
     try:
         key = None if event.idempotency_key is None else check_key(event.idempotency_key)
-        return PostedEvent(check_event_type(event.type), key, key, content_type, event.payload, (), event.schema)
+        return PostedEvent(
+            type=check_event_type(event.type),
+            event_id=key,
+            key=key,
+            content_type=content_type,
+            payload=event.payload,
+            forwarded=(),
+            requested_schema=event.schema,
+        )
     except (InvalidIdempotencyKey, InvalidEventType) as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid event: {error}.") from None

@@ -68,7 +68,7 @@ class CellLayout:
 
     @property
     def other(self) -> int:
-        """The index of the row shared by all endpoints that do not get their own series."""
+        """The endpoint index of the row shared by all endpoints that do not get their own series."""
         return self.consumers
 
     @property
@@ -98,7 +98,7 @@ def build_layout(process: Process, consumers: int) -> CellLayout:
             else:
                 series[metric.name, labels] = next_cell
                 next_cell += cells_per_series(metric)
-        for labels in metric.extra:
+        for labels in metric.extra:  # Additional series, which are not combinations of the labels' values.
             series[metric.name, labels] = next_cell
             next_cell += cells_per_series(metric)
     return CellLayout(process, consumers, reported_at, next_cell, row_cells, series, row_offsets)

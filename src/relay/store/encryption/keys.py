@@ -31,8 +31,9 @@ class EncryptionKeyMismatch(Exception):
 
 @dataclass(frozen=True, slots=True)
 class KeyMarker:
-    """A known text encrypted with a key, used to check whether a process has that key. `key_id` is the key's
-    fingerprint, or None if the marker was stored without one.
+    """A known text encrypted with a key, used to check whether a process has that key.
+
+    `key_id` is the key's fingerprint, or None if the marker was stored without one.
     """
 
     ciphertext: bytes
@@ -43,7 +44,7 @@ class MissingKeys(Enum):
     """How many of the database's encryption keys this process is allowed to be missing."""
 
     NONE = "none"
-    SOME = "some"
+    SOME = "some"  # The process must have at least one of the keys.
     ALL = "all"
 
 
@@ -109,7 +110,7 @@ async def store_secret(
         stored_id: UUID | None = await on(connection).fetch_value(
             "insert_secret", secret_id, ciphertext, key_id, list(vault.key_ids)
         )
-        if stored_id is not None:
+        if stored_id is not None:  # Otherwise, this key is retired.
             return stored_id
     raise KeysRetired(ALL_RETIRED)
 

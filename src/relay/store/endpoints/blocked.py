@@ -15,7 +15,7 @@ from relay.store.db.database import Database
 
 @dataclass(frozen=True, slots=True)
 class EndpointToCheck:
-    """One of the team's own handlers, or an endpoint whose last attempt was blocked.
+    """A handler that is not a customer's, or an endpoint whose last attempt was blocked.
 
     `public_only` means that the endpoint may reach only public addresses.
     """
@@ -49,7 +49,7 @@ async def possibly_blocked_endpoints(database: Database, transports: Sequence[st
 
 
 async def retry_blocked_deliveries(database: Database, endpoint_id: UUID) -> None:
-    """Make the deliveries due now whose last attempt was blocked."""
+    """Schedule an immediate retry for each of the endpoint's deliveries whose last attempt was blocked."""
     after: UUID | None = UUID(int=0)
     while after is not None:
         after = await database.fetch_value("retry_blocked_deliveries", endpoint=endpoint_id, after=after)

@@ -21,7 +21,7 @@ _MAX_SUBSCRIPTION_BYTES = 256 * 1024
 """`by_urgency` stops adding endpoints once their event types, filters and channels reach this total size."""
 
 
-def _read_subscriber(row: asyncpg.Record) -> EndpointRouting:
+def _read_endpoint(row: asyncpg.Record) -> EndpointRouting:
     values = {field.name: row[field.name] for field in fields(EndpointRouting)}
     values["filter"] = json.loads(row["filter"]) if row["filter"] else None
     return EndpointRouting(**values)
@@ -47,12 +47,12 @@ class TenantRoutingReader:
 
     async def endpoints(self, tenant: str) -> dict[str, EndpointRouting]:
         rows = await self._database.fetch("list_subscribers", tenant, _ROW_LIMIT)
-        return {row["name"]: _read_subscriber(row) for row in rows}
+        return {row["name"]: _read_endpoint(row) for row in rows}
 
     async def by_urgency(self, tenant: str, limit: int) -> tuple[dict[UUID, EndpointRouting], bool]:
         """Return endpoints, with the failing and stopped ones first, and whether the tenant has more."""
         rows = await self._database.fetch("list_subscribers_by_urgency", tenant, limit, _MAX_SUBSCRIPTION_BYTES)
-        endpoints = {row["id"]: _read_subscriber(row) for row in rows}
+        endpoints = {row["id"]: _read_endpoint(row) for row in rows}
         total = rows[0]["total"] if rows else 0
         return endpoints, total > len(rows)
 

@@ -1,7 +1,10 @@
 """List receipts and deliveries, newest first.
 
-The filters determine which index is scanned. Each page comes from one snapshot. A scan reads one batch (window)
-and returns its matches and its `floor`: the ID at which it ended, or None if nothing older remains.
+The filters determine which index is scanned. Each page comes from one snapshot.
+
+A scan is a function `(before, window, limit)`. It reads a batch of `window` rows older than the ID `before`. It returns
+its `floor` and its matches. The floor is the ID at which it ended, or None if nothing older remains. To fill a page,
+`scan_page` calls a scan at most once for each batch size in `WINDOWS`.
 """
 
 from __future__ import annotations
@@ -83,7 +86,10 @@ class HistoryReader:
             return Page(await load_receipts(connection, tenants, page.items, deliveries), page.next)
 
     async def sent_types(self, tenant: str, source: str, start: str, last: UUID) -> list[str]:
-        """List the types that begin with `start` in a sample of a source's events. `last` is its newest known one."""
+        """List the event types with the prefix `start` in a sample of a source's events.
+
+        `last` is the ID of the source's newest known receipt.
+        """
         return [row[0] for row in await self._database.fetch("sent_types", tenant, source, start, last, *_TYPE_SAMPLE)]
 
     async def deliveries(
@@ -96,7 +102,7 @@ class HistoryReader:
         before: UUID = NEWEST,
         limit: int,
     ) -> Page[DeliveryView, UUID]:
-        """List an endpoint's deliveries. No index has the state, so a page of some `states` can be short."""
+        """List an endpoint's deliveries. The state is not indexed, so a page filtered by `states` can be short."""
         statuses: set[DeliveryStatus] = set()
         for state in DeliveryState if states is None else states:
             statuses.update(STATUSES_BY_STATE[state])
@@ -118,22 +124,28 @@ class HistoryReader:
 async def receipt_scan(
     connection: Connection, tenant: str | AllTenants, filters: ReceiptFilter, first: UUID
 ) -> tuple[WindowScan[UUID], Collection[str]]:
-    """Return a scan of the matching receipts down to `first`, and the tenants of those that it finds."""
+    """Return a scan of the receipts that match the filters, down to the ID `first`, and the tenants of its matches.
+
+    The scan is built in layers. The general scan comes first. An index on a filter then replaces it or alternates with
+    it. Finally, each remaining filter narrows the result.
+    """
     endpoints: Collection[UUID] | None
     if isinstance(tenant, str):
         endpoints = await endpoints_named(connection, tenant, filters.consumer)
         plan = _choose_scan(filters, endpoints)
         scan, tenants = _window_scan(connection, plan, tenant, first), {tenant}
-        across = AllTenantsScan(connection, tenant, (), filters, first)
+        # For one tenant, this only checks the receipts that an index finds against the filters.
+        tenants_scan = AllTenantsScan(connection, tenant, (), filters, first)
     else:
         customers = await customers_if_few(connection, tenant.organization)
-        scan = across = AllTenantsScan(connection, tenant.organization, customers, filters, first)
+        scan = tenants_scan = AllTenantsScan(connection, tenant.organization, customers, filters, first)
         # Both sets grow as the scan runs.
-        tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
+        tenants = tenants_scan.tenants
+        endpoints = None if filters.consumer is None else tenants_scan.endpoints
     if filters.subject is not None:
-        scan = subject_scan(tenant, across)
+        scan = subject_scan(tenant, tenants_scan)
     else:
-        scan = IndexedScan(connection, tenant, filters, first, scan, across.matching)
+        scan = IndexedScan(connection, tenant, filters, first, scan, tenants_scan.matching)
     if filters.source is not None:
         scan = _narrowed(scan, connection, "from_source_among", filters.source)
     if filters.failed:
@@ -182,9 +194,9 @@ def _narrowed(scan: WindowScan[UUID], connection: Connection, statement: str, *a
     """Narrow a scan to the receipts that `statement` returns. It takes the candidates and then `arguments`."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
-        # A scan of open receipts merges two indexes, and each can supply a whole window.
-        end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch(statement, candidates, *arguments)]
+        # Ask for every candidate. A scan of open receipts merges two indexes, and each can supply a whole window.
+        floor, candidates = await scan(before, window, 2 * window)
+        return floor, [row[0] for row in await on(connection).fetch(statement, candidates, *arguments)]
 
     return read
 

@@ -56,7 +56,7 @@ class Ack:
 class ReconcileResult:
     """The result of handling overdue acks: how many were re-driven, and the new dead letters by endpoint."""
 
-    receipts: int
+    receipts: int  # The number of distinct receipts among the re-driven deliveries.
     redriven: int
     dead: Sequence[DeadLettered]
 
@@ -80,7 +80,7 @@ class AckStore:
             [request.delivery_id for request in requests],
             [request.consumer for request in requests],
         )
-        # A separate statement sees a cancellation that the ack's lock waited for.
+        # The ack may have waited for the lock of a concurrent cancellation. Only a new statement sees that change.
         finished = [row["delivery_id"] for row in rows if not row["is_new"]]
         canceled = await self._database.fetch("canceled_among", finished) if finished else []
         states = {row["id"]: DeliveryState(row["state"]) for row in canceled}

@@ -24,7 +24,7 @@ from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.scans import FIRST_ENDPOINT, holder_of, scan_page
 
-PUBLISHING_LOCK = 0x52454C50
+PUBLISHING_LOCK = 0x52454C50  # The key of the advisory lock: "RELP" in ASCII.
 
 LEADER_IDLE_TIMEOUT_SECONDS = 5.0
 """PostgreSQL ends the session that holds the publishing lock after it has been idle for this long."""
@@ -49,7 +49,7 @@ class ReadyQueue:
     Attributes:
         block_marker: An opaque value that changes each time the endpoint becomes blocked.
         rows: The deliveries. Empty if the endpoint is blocked, for example by a circuit breaker.
-        holder: The endpoint's tenant, and how likely it is to respond soon. It is meaningful only if there are rows.
+        holder: The endpoint's tenant, and how likely the endpoint is to respond soon. Ignore it if `rows` is empty.
     """
 
     endpoint_id: UUID
@@ -141,7 +141,7 @@ class PublisherElection:
         silent_seconds: float = LEADER_IDLE_TIMEOUT_SECONDS,
     ) -> None:
         self._database = database
-        self._silent_seconds = silent_seconds
+        self._idle_timeout_seconds = silent_seconds
         self._limits = limits
 
     @asynccontextmanager
@@ -153,7 +153,7 @@ class PublisherElection:
         """
         async with self._database.dedicated_connection() as connection:
             held = await connection.fetchval(
-                statements.text("try_publishing_lock"), PUBLISHING_LOCK, f"{self._silent_seconds:g}s"
+                statements.text("try_publishing_lock"), PUBLISHING_LOCK, f"{self._idle_timeout_seconds:g}s"
             )
             if not held:
                 yield None

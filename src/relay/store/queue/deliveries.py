@@ -51,7 +51,7 @@ class Queue:
     def __init__(self, claims: Database, records: Database, limits: QueueLimits = DEFAULT_LIMITS) -> None:
         self._claims = claims
         self._records = records
-        self._removed = Sweep(records, "dead_letter_removed")
+        self._removed_endpoints_sweep = Sweep(records, "dead_letter_removed")
         self._limits = limits
         self.claims = ClaimStore(claims, limits)
         self.script_runs = ScriptRuns(records)
@@ -111,7 +111,8 @@ class Queue:
     async def release_unrecorded(self, lease: tuple[UUID, UUID], delay_seconds: float | None) -> bool:
         """Release the lease of an attempt whose record the database rejected. Return whether it was still valid.
 
-        The attempt counts as cut short. The delivery is retried after the delay, or dead-lettered if that is None.
+        The attempt counts as cut short, which means that its result is lost. The delivery is retried after the delay,
+        or dead-lettered if the delay is None.
         """
         error = "the database rejected the record of the last attempt; the endpoint may have received the event"
         reason = DeadReason.INTERNAL_ERROR if delay_seconds is None else None
@@ -139,6 +140,7 @@ class Queue:
                 may_postpone,
             )
             if len(rows) < len(leases):
+                # An erasure may have ended the other leases. It holds their ordering keys until the dispatcher is done.
                 await connection.execute(statements.text("end_erased_claims"), [delivery for delivery, _ in leases])
         return list(rows)
 
@@ -184,11 +186,11 @@ class Queue:
 
     async def dead_letter_removed(self, *, batch: int) -> list[DeadLettered]:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint."""
-        rows = await self._removed.next_batch(batch)
-        counts = Counter(map(tuple, rows))  # Each delivery has a row, and the rows of similar ones are equal.
+        rows = await self._removed_endpoints_sweep.next_batch(batch)
+        counts = Counter(map(tuple, rows))  # There is one row per delivery, without the delivery's id.
         dead = []
         for (*endpoint, is_customer, is_source_test), count in counts.items():
-            if not is_source_test:
+            if not is_source_test:  # An event from `relay sources test` is not reported.
                 reason = DeadReason.ENDPOINT_REMOVED
                 dead.append(DeadLettered(EndpointRef(*endpoint), reason, count, is_customer=is_customer))
         return dead

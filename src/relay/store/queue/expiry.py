@@ -17,7 +17,7 @@ from relay.store.queue.pull import PullQueue
 from relay.store.queue.sweep import Sweep
 
 REPORT_AFTER_SECONDS = 10.0
-"""An endpoint that has only failed for this long is reported as failing, however few attempts it had."""
+"""An endpoint is reported as failing once all its attempts have failed for this long, however few they were."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +43,7 @@ class ExpiryStore:
         return FailingChecked(len(rows), disabled)
 
     async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:
-        """Dead-letter up to `batch` pending deliveries that are too old, or whose disabled endpoint skips them."""
+        """Dead-letter up to `batch` pending deliveries: those too old, and those that `when_disabled` says to skip."""
         return [
             DeadLettered(EndpointRef(name, tenant, endpoint), DeadReason(reason), count, is_customer=is_customer)
             for endpoint, name, is_customer, reason, count, tenant in await self._expiring.next_batch(batch)

@@ -1,7 +1,8 @@
 """Convert a search's position to a cursor and back.
 
 A search's first pass reads the newest events, and its position is a plain receipt ID. A position in a later pass can be
-the edge of a block of the word index. That shows when other tenants' events arrived, so such a position is encrypted.
+a boundary between blocks of the word index, which all tenants share. It would reveal when other tenants' events
+arrived, so it is encrypted.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from relay.store.search.events import SearchPosition
 _PLAIN_BYTES = len(SearchPosition().to_bytes())
 """The length of a position in the first pass."""
 _PURPOSE = "at:"
-"""Keeps a stored secret's ciphertext from being accepted as a cursor."""
+"""The prefix of a cursor's plaintext. Without it, a stored secret's ciphertext could be accepted as a cursor."""
 
 
 class SearchCursors:
