@@ -234,9 +234,10 @@ $(HA_VENV)/.installed: ops/patroni/requirements.lock
 test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## Kill ten Patroni leaders under load; RELAY_HA_KILLS=2 is shorter
 	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
 
+# `make test` runs the property tests. They are slow under coverage, and a branch should not depend on a lucky draw.
 .PHONY: domain-coverage
-domain-coverage: $(DEV)  ## Run the rules' tests and require 100% branch coverage
-	@$(BIN)/coverage run -m pytest -q $(RULE_TESTS)
+domain-coverage: $(DEV)  ## Require 100% branch coverage of the rules, without their property tests
+	@$(BIN)/coverage run -m pytest -q -m "not hypothesis" $(RULE_TESTS)
 	@$(BIN)/coverage report
 
 .PHONY: check

@@ -105,6 +105,12 @@ def test_digest_depends_only_on_timestamp_and_body(one: bytes, other: bytes) -> 
     assert signed.digest(one) != parse("v1=" + "0" * 64, at=str(int(AT) + 1)).digest(one)
 
 
+def test_digest_and_fingerprint_match_the_hashes_that_are_already_stored() -> None:
+    signed_text = f"{AT}.".encode() + hashlib.sha256(b"{}").digest()
+    assert parse(f"v1={mac(b'{}')}").digest(b"{}") == hashlib.sha256(signed_text).digest()
+    assert unsigned_parts_fingerprint("/v1/events", None, "paid") == hashlib.sha256(b"/v1/events\0\0paid").digest()
+
+
 PARTS = st.text(st.characters(codec="ascii", exclude_characters="\0"))
 
 

@@ -36,6 +36,11 @@ def test_batches_of_any_size_hold_every_child(document, batch_bytes, indent):
     assert not any(child(wide, step) for step in ("absent", '"absent"', str(len(document))))
 
 
+def test_a_wide_container_finds_a_quoted_name_and_no_element_past_its_end():
+    assert bytes(child(WideContainer(msgspec.Raw(rb'{"a":1,"\"b":2}'), 1), '"b')) == b"2"
+    assert not child(WideContainer(msgspec.Raw(b"[1,2]"), 1), "2")
+
+
 @pytest.mark.parametrize("siblings", [0, 1_000])
 @pytest.mark.parametrize("value", [b"9" * 5000, b"1.10e999", rb'"\u0041\\"', b"[" * 99 + b"]" * 99], ids=range(4))
 def test_the_last_duplicate_is_read_as_it_was_written(siblings, value):

@@ -30,6 +30,10 @@ def test_a_reworded_error_or_another_offset_changes_nothing(value, rest):
     assert {find(memoryview(text + rest)) for find in (find_value_end, *changed)} == {len(text)}
 
 
+def test_an_error_without_an_offset_falls_back_to_a_scan():
+    assert finder_whose_decoder_says("extra data")(memoryview(b'["]",2] ,3]')) == 8
+
+
 def test_a_value_outside_a_container_is_an_error():
     with pytest.raises(ValueError, match="container"):
         find_value_end(memoryview(b"[1]"))

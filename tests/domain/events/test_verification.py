@@ -88,6 +88,11 @@ def test_counts_add_field_by_field(one: VerificationCounts, other: VerificationC
     assert [getattr(total, name) for name in names] == [getattr(one, name) + getattr(other, name) for name in names]
 
 
+def test_sum_of_counts_keeps_the_fields_of_both() -> None:
+    total = VerificationCounts(events=2, dead=1) + VerificationCounts(events=3, canceled=4)
+    assert total == VerificationCounts(events=5, dead=1, canceled=4)
+
+
 def test_single_position_range_is_formatted_as_position() -> None:
     assert format_position_range(6, 17, 17) == "p06:17"
     assert format_position_range(6, 17, 19) == "p06:17-p06:19"

@@ -52,6 +52,10 @@ def test_empty_histogram_has_no_percentile() -> None:
     assert signals.percentile(histogram([]), 0.99) is None
 
 
+def test_merging_adds_the_counts_of_each_bucket() -> None:
+    assert signals.merge_histograms([histogram([0.01, 1.0]), histogram([1.0])]) == histogram([0.01, 1.0, 1.0])
+
+
 @given(st.lists(st.lists(SECONDS, max_size=20), max_size=5))
 def test_merged_histograms_equal_histogram_of_all_samples(parts: list[list[float]]) -> None:
     assert signals.merge_histograms(histogram(part) for part in parts) == histogram(
