@@ -13,8 +13,7 @@ from itertools import islice
 
 import msgspec
 
-from relay.domain.events.ingest_failure import IngestFailureReason
-from relay.domain.telemetry.events import RejectReason
+from relay.domain.events.ingest_failure import IngestFailureReason, RejectReason
 from relay.web.responses import Headers, HttpResponse
 
 MEDIA_TYPE = b"application/problem+json"

@@ -1,7 +1,7 @@
-"""Server-side reasons for not accepting an event.
+"""The reasons for not accepting an event.
 
-Each value is also the error code in the 5xx response, so that metric labels match the errors that senders receive.
-Client errors are in `RejectReason`.
+Each server-side reason is also the error code in the 5xx response, so that metric labels match the errors that senders
+receive.
 """
 
 from __future__ import annotations
@@ -17,3 +17,18 @@ class IngestFailureReason(StrEnum):
     DATABASE_UNAVAILABLE = "database_unavailable"
     OVERLOADED = "overloaded"
     DRAINING = "draining"
+
+
+class RejectReason(StrEnum):
+    """The client error for which the gateway rejected a request."""
+
+    CREDENTIAL = "credential"
+    SIGNATURE = "signature"
+    SCOPE = "scope"
+    SIZE = "size"
+    CONTENT_TYPE = "content_type"
+    MALFORMED = "malformed"
+    SCHEMA = "schema"
+    IDEMPOTENCY = "idempotency"
+    LOOP = "loop"
+    RATE_LIMIT = "rate_limit"

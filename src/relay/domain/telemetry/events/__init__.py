@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from relay.domain.delivery.attempt import AttemptTelemetry
+from relay.domain.events.ingest_failure import RejectReason as RejectReason
 from relay.domain.telemetry import maintenance as maintenance  # Importing it declares its events.
 from relay.domain.telemetry.declaration import EVENT_TYPES as EVENT_TYPES
 from relay.domain.telemetry.declaration import TelemetryEvent as TelemetryEvent
@@ -54,7 +55,6 @@ from relay.domain.telemetry.events.gateway import JournalCouldNotWrite as Journa
 from relay.domain.telemetry.events.gateway import QuorumFailed as QuorumFailed
 from relay.domain.telemetry.events.gateway import QuorumLost as QuorumLost
 from relay.domain.telemetry.events.gateway import QuorumRegained as QuorumRegained
-from relay.domain.telemetry.events.gateway import RejectReason as RejectReason
 from relay.domain.telemetry.events.gateway import RequestFailed as RequestFailed
 from relay.domain.telemetry.events.gateway import RequestRefused as RequestRefused
 from relay.domain.telemetry.events.gateway import RequestServed as RequestServed

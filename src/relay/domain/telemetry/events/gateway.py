@@ -2,26 +2,9 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
-
 from relay.domain.delivery.trace_context import RequestTrace
-from relay.domain.events.ingest_failure import IngestFailureReason
+from relay.domain.events.ingest_failure import IngestFailureReason, RejectReason
 from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
-
-
-class RejectReason(StrEnum):
-    """The client error for which the gateway rejected a request."""
-
-    CREDENTIAL = "credential"
-    SIGNATURE = "signature"
-    SCOPE = "scope"
-    SIZE = "size"
-    CONTENT_TYPE = "content_type"
-    MALFORMED = "malformed"
-    SCHEMA = "schema"
-    IDEMPOTENCY = "idempotency"
-    LOOP = "loop"
-    RATE_LIMIT = "rate_limit"
 
 
 @telemetry_event(DEBUG)  # Any client can trigger these, so they are only counted.
