@@ -38,8 +38,25 @@ def preload():
     relay.gateway.api.lazy_route.built_routes(
         route for router in relay.app.wiring.routers.ROUTERS for route in router.routes
     )
+    build_response_models()
+    read_sql()
     gc.freeze()
     gc.enable()
+
+
+def build_response_models():
+    """Build the models that a gateway would build on first use."""
+    models = [relay.services.response_model.ResponseModel]
+    while models:
+        model = models.pop()
+        model.model_rebuild()
+        models += model.__subclasses__()
+
+
+def read_sql():
+    """Fill the caches of the statements, the functions and the names that migrations create."""
+    import_module("relay.store.db.statements").load()
+    import_module("relay.store.db.migrate.names").is_relay_object("table", "journal")
 
 
 def serve():

@@ -20,7 +20,7 @@ MARK = "-- Changed by the later release.\n"
 
 def later_files(*scripts):
     """Return the later release's migrations and functions, as arguments for `migrate`."""
-    own, functions = migrations(), function_sources()
+    own, functions = migrations(), dict(function_sources())
     added = [Migration(number, f"{number:04}_later", sql) for number, sql in enumerate(scripts, len(own) + 1)]
     case = "select case p_release"
     functions["release_schema"] = functions["release_schema"].replace(case, f"{case} when '0.8.0' then {len(own) + 1}")
