@@ -15,6 +15,7 @@ from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
 from tests.support.asgi import call, served
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.consistency import assert_consistent_through
+from tests.support.installation import eventually
 from tests.support.pull import Consumer
 from tests.support.raw_http import RawConnection
 from tests.support.volumes import simulated_volume
@@ -39,9 +40,11 @@ async def expire_leases(harness, *, record=True):
 
 async def start_waiting(harness, consumer, *headers):
     task = asyncio.create_task(consumer.call("receive", *headers, wait_seconds=DEADLINE))
-    async with asyncio.timeout(DEADLINE):
-        while not harness.api.state.deps.pull_watcher.waiting and not task.done():  # noqa: ASYNC110 - no event exists
-            await asyncio.sleep(0.001)
+
+    async def is_waiting_or_done():
+        return harness.api.state.deps.pull_watcher.waiting or task.done()
+
+    await eventually(is_waiting_or_done, DEADLINE, "the receive waits")
     return task
 
 

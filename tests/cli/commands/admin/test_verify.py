@@ -110,7 +110,6 @@ def test_last_result_is_exported_as_gauge(shell: Shell, relay: Service, data: st
 
     async def wait_for_gauge(number: float) -> None:
         async def check() -> bool:
-            await asyncio.sleep(0.25)  # A scrape is expensive, and the gauge changes only every few seconds.
             return gauge() == number
 
         await eventually(check, START_SECONDS, f"the gauge is {number}")
