@@ -16,6 +16,9 @@ from relay.store.db.errors import StoreUnavailable
 MAX_TABLE_BYTES = 1024 * 1024
 """A database with a larger table is replaced. Vacuuming the deleted rows would change statistics and query plans."""
 
+CACHED_STATEMENTS = 1000
+"""More than Relay has. The tests that share a connection use them all, and an evicted one has to be planned again."""
+
 # A change to a row changes its xmin. Objects below OID 16384 are PostgreSQL's own.
 _FINGERPRINT = """
 select count(*), sum(hashtext(xmin::text)),
@@ -120,7 +123,7 @@ class Pools:
         idle = self._idle[frozenset(options.items())]
         pool = idle.pop() if idle else None
         if pool is None or not await _is_open(pool):
-            pool = await Database.connect(self.dsn, **options)
+            pool = await Database.connect(self.dsn, statement_cache_size=CACHED_STATEMENTS, **options)
         try:
             yield pool
         finally:

@@ -162,6 +162,7 @@ class Database(StatementRunner):
         timeout: float | None = None,
         pooled: bool = False,
         connect_seconds: float = CONNECT_TIMEOUT,
+        statement_cache_size: int = STATEMENT_CACHE_SIZE,
     ) -> Database:
         """Open a pool of up to `size` connections with `name` as their `application_name`.
 
@@ -200,7 +201,7 @@ class Database(StatementRunner):
                 timeout=connect_seconds,
                 command_timeout=timeout,
                 server_settings=server_settings,
-                statement_cache_size=0 if pooled else STATEMENT_CACHE_SIZE,
+                statement_cache_size=0 if pooled else statement_cache_size,
                 reset=_skip_reset,
             )
         setup_sql = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
