@@ -39,7 +39,8 @@ class Payloads:
     ) -> dict[LargePayload, bytes | None]:
         """Return the wanted payloads that fit the budget, each with its content, or None if it is not in memory yet."""
         selected: dict[LargePayload, bytes | None] = {}
-        # These charges are temporary, so that later payloads see the earlier ones. `acquire` makes the real ones.
+        # Charge each selected payload now, so that the next ones have less headroom. The charges are undone below,
+        # because `acquire` makes the real ones.
         planned: dict[tuple[CapacityHolder, UUID], int] = {}
         for payload in wanted:
             holder = holders[payload.endpoint_id]

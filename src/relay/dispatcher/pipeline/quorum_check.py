@@ -71,9 +71,9 @@ class QuorumCheck:
         is_confirmed = has_quorum and self._confirmed.numbering == claim.numbering
         withheld = set(unconfirmed_ages)
         if is_confirmed:
-            # The gateway cancels an event that is not replicated within `VOID_AFTER_SECONDS`. The delivery of an event
-            # of that age therefore stays withheld unless this process still holds its lease. After a change of server,
-            # the ages may come from another clock, so the lease of every withheld delivery is checked.
+            # The gateway cancels an event that is not replicated within `VOID_AFTER_SECONDS`, which ends its leases.
+            # A younger event is safe to send. An older one is sent only if its lease is still held. After a change of
+            # server, the ages may come from another clock, so every event counts as old.
             if not is_new_server:
                 elapsed = self._runtime.monotonic() - requested_at
                 withheld = {

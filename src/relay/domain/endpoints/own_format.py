@@ -73,11 +73,12 @@ def _check_sender_choices(hmac: Mapping[str, Any]) -> None:
 def _as_source_hmac(hmac: Mapping[str, Any]) -> dict[str, Any]:
     """Return the `hmac` with which a source would verify this format."""
     sender_only = {field.name for field in SENDING_FIELDS}
+    # A source accepts `timestamp_header` only if it holds the signed timestamp. A sender may also send an unsigned one.
     signs_timestamp_header = not hmac.get("timestamp_prefix") and "{timestamp}" in hmac.get("signed_text", "")
     if not signs_timestamp_header:
         sender_only.add("timestamp_header")
     shared = {name: value for name, value in hmac.items() if name not in sender_only}
-    return shared | {"encoding": "hex"} if hmac.get("encoding") == UPPERCASE_HEX else shared
+    return (shared | {"encoding": "hex"}) if hmac.get("encoding") == UPPERCASE_HEX else shared
 
 
 def _with_sender_choices(scheme: Hmac, hmac: Mapping[str, Any]) -> Hmac:

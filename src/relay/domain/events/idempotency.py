@@ -84,15 +84,15 @@ def vendor_keys(source_id: UUID, id_from: str, key: str, hook: str) -> list[tupl
     `key` is the vendor's event ID, and `id_from` says where it was read. Some vendors use one ID for different events
     of several webhooks. `hook` then names the webhook that sent this event, and is otherwise empty.
 
-    The first webhook to use an ID gets the shared key, with a fingerprint that names the webhook. Any other gets a key
-    of its own: the shared key, a space, and the hash of `hook` unless that is empty. With a `hook`, the middle pair
-    recognizes an event that 0.3.0 stored, whose fingerprint names no webhook.
+    A pair conflicts if its key is already stored with another fingerprint. The first pair has the ID's shared key, and
+    a fingerprint that identifies the webhook. If another webhook took that key, the last pair gives this one its own.
     """
     shared = vendor_key(source_id, id_from, key)
     if not hook:
         return [(shared, ANY_CONTENT), (f"{shared} ", ANY_CONTENT)]
     digest = hashlib.sha256(hook.encode()).digest()
-    return [(shared, digest), (shared, ANY_CONTENT), (f"{shared} {digest.hex()}", ANY_CONTENT)]
+    stored_by_0_3 = (shared, ANY_CONTENT)  # The fingerprints that 0.3.0 stored identify no webhook.
+    return [(shared, digest), stored_by_0_3, (f"{shared} {digest.hex()}", ANY_CONTENT)]
 
 
 def content_fingerprint(event_type: str, payload_sha256: bytes, channels: Collection[str] = ()) -> bytes:

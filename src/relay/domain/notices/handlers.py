@@ -1,8 +1,8 @@
 """Distinguish a vendor's events that lost their handler from those that are deliberately filtered out.
 
-Both reach no endpoint, and leave no dead letter. A type is lost if no endpoint subscribes to it, although one was meant
-to: the source has no working handler left, the type's handler was deleted, or a subscription misspells it. A handler is
-"working" if it exists and its settings let it receive some of the source's events.
+Neither kind reaches an endpoint or leaves a dead letter. A type is lost if no endpoint subscribes to it, although one
+was meant to: the source has no working handler left, the type's handler was deleted, or a subscription misspells it. A
+handler is "working" if it exists and its settings let it receive some of the source's events.
 """
 
 from __future__ import annotations
@@ -74,20 +74,20 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     # Each of these is a set of type patterns, such as `stripe.invoice.*`. `matching_patterns` returns all the patterns
     # that match one type.
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}
-    matching_seen_types = {pattern for name in routing.types for pattern in matching_patterns(name)}
+    seen_patterns = {pattern for name in routing.types for pattern in matching_patterns(name)}
     former = set(_former_patterns(routing, working))
     for_every_type = {ALL, f"{routing.type_prefix}.{ALL}"}
-    # A former subscription to every type is no evidence that someone wanted a type that it never received.
+    # If a type was never routed, only a specific former subscription shows that someone wanted it.
     former_specific = former - for_every_type
-    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - matching_seen_types
+    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - seen_patterns
     # A subscription may match nothing only because it lacks the prefix: `invoice.*` for `stripe.invoice.*`.
     unmatched_with_prefix = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
-    guesses = set(_intended_patterns(routing, present, matching_seen_types, has_handler=bool(working)))
+    possible_typos = set(_possible_typos(routing, present, seen_patterns, has_working_handler=bool(working)))
 
     was_any_type_routed = any(seen.was_routed for seen in routing.types.values())
     is_named_by_handler = any(handler.settings.source for handler in routing.handlers)
     had_handler = bool(former & for_every_type) or was_any_type_routed or is_named_by_handler
-    is_no_type_subscribed = subscribed.isdisjoint(matching_seen_types)
+    is_no_type_subscribed = subscribed.isdisjoint(seen_patterns)
     lost = {}
     for name, seen in sorted(routing.types.items(), key=lambda pair: pair[1].at, reverse=True):
         patterns = set(matching_patterns(name))
@@ -97,7 +97,7 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
         is_cut_off = (seen.was_routed and is_no_type_subscribed) if working else had_handler
         wanted_patterns = (former | unmatched_with_prefix) if seen.was_routed else former_specific
         is_wanted = bool(patterns & wanted_patterns)
-        if is_cut_off or is_wanted or any(_misspells(guess, name) for guess in guesses):
+        if is_cut_off or is_wanted or any(_misspells(pattern, name) for pattern in possible_typos):
             lost[name] = seen
     return lost
 
@@ -125,28 +125,28 @@ def _overlap(first: Collection[str], second: Collection[str]) -> bool:
     return False
 
 
-def _intended_patterns(
-    routing: Routing, present: Sequence[Handler], matching: set[str], *, has_handler: bool
+def _possible_typos(
+    routing: Routing, present: Sequence[Handler], seen_patterns: set[str], *, has_working_handler: bool
 ) -> Iterator[str]:
     """Yield the subscriptions that may be misspelled, because they match none of the source's types.
 
-    `matching` holds the patterns that do match one. A subscription that may be meant for this source is also yielded
-    with the source's prefix, in case the user forgot that.
+    `seen_patterns` holds the patterns that do match one. A subscription that may be meant for this source is also
+    yielded with the source's prefix, in case the user forgot that.
     """
     start = f"{routing.type_prefix}."
     for handler in present:
         patterns = handler.settings.event_types
-        # Any other endpoint's `invoice.*` is for the tenant's own events.
+        # If an endpoint names neither the source nor its prefix, its `invoice.*` is for the tenant's own events.
         is_for_source = handler.settings.source or any(pattern.startswith(start) for pattern in patterns)
-        for pattern in set(patterns) - matching:
+        for pattern in set(patterns) - seen_patterns:
             yield pattern
-            if is_for_source or not has_handler:
+            if is_for_source or not has_working_handler:
                 yield start + pattern
 
 
 @lru_cache(maxsize=16_384)
 def _misspells(guess: str, event_type: str) -> bool:
-    """Return whether a pattern would match the type without a typo, or with its wildcard added or removed."""
+    """Return whether the pattern `guess` misses the type only because of a typo, or a missing or extra wildcard."""
     guess, event_type = guess.lower(), event_type.lower()
     if guess == f"{event_type}.{ALL}" or event_type.startswith(f"{guess}."):
         return True

@@ -69,7 +69,8 @@ class Volume:
     def release_reserve_if_needed(self) -> None:
         """Delete the reserve file if the free space, which includes it, is under twice the file's full size."""
         space = self.measure()
-        if space.free < 2 * space.reserve_file:
+        full_size = space.reserve_file
+        if space.free < 2 * full_size:
             self._reserve_file.unlink(missing_ok=True)
 
     def shrink_reserve_if_needed(self) -> None:
@@ -84,7 +85,7 @@ class Volume:
                 file.truncate(size)
 
     def hold_reserve_if_possible(self) -> None:
-        """Allocate the reserve file, or else a minimal one, if it takes at most a third of the free space."""
+        """Grow the reserve file to its full size, or else to `WORKING_BYTES`, within a third of the free space."""
         space = self.measure()
         for size in (space.reserve_file, WORKING_BYTES):
             if space.free >= 3 * size and file_size(self._reserve_file) < size:

@@ -41,7 +41,7 @@ _NAME_BYTES = 56
 """The memory overhead of the Python objects for a request, for a header, and for a header's name as it was spelled."""
 
 _PROBES = (b"/healthz", b"/readyz", b"/metrics")
-"""The paths that need no `Host`, with any prefix. Handwritten health checks often omit or repeat it."""
+"""A path that ends in one of these skips the `Host` check. Handwritten health checks often omit or repeat `Host`."""
 
 HEADER_NAMES = "relay.header_names"
 """The scope's key for the header names as they were spelled. Only a request to an ingest URL has it."""
@@ -81,7 +81,7 @@ class RequestParser:
         self._headers: list[tuple[bytes, bytes]] = []
         self._names: list[bytes] | None = None  # The header names as spelled, or None unless this is an ingest URL.
         self._expects_continue = False
-        self._overhead_bytes = 0  # The bytes fed since the last `feed` that found a piece.
+        self._bytes_since_piece = 0  # The bytes fed since the last `feed` that found a piece.
         self._host_count = 0  # The number of the request's `Host` headers.
         self._header_count = 0  # The number of all the request's headers and trailers.
         self._pieces = 0  # The pieces found by the current `feed`.
@@ -96,7 +96,7 @@ class RequestParser:
         self._pieces = 0
         self.allocated = 0
         position = 0
-        self._overhead_bytes += len(data)
+        self._bytes_since_piece += len(data)
         while position < len(data) and self._pieces <= _MAX_PIECES:
             try:
                 self._parser.feed_data(data[position : position + _SLICE_BYTES])
@@ -112,8 +112,8 @@ class RequestParser:
         # Headers, trailers and chunk extensions share one size limit. The count restarts after each body chunk and each
         # completed request.
         if self._pieces:
-            self._overhead_bytes = 0
-        elif self._overhead_bytes > self._head_bytes:
+            self._bytes_since_piece = 0
+        elif self._bytes_since_piece > self._head_bytes:
             subject = "The request line and headers" if self.in_head else "Trailers and chunk extensions"
             detail = f"{subject} can total at most {self._head_bytes} bytes."
             return Problem(ErrorCode.MALFORMED, detail, status=431 if self.in_head else None)
@@ -184,7 +184,8 @@ class RequestParser:
         self._exchange = self._start_request(request, keep_alive, expects_continue)
 
     def on_body(self, body: bytes) -> None:
-        # Data that fills a whole slice is the middle of a large chunk. It counts only as the first piece of a `feed`.
+        # A full slice is the middle of a large chunk, so it is not another piece. It still counts if this `feed` has no
+        # piece yet, so that `feed` does not apply the head's size limit to the body.
         if len(body) < _SLICE_BYTES or not self._pieces:
             self._pieces += 1
         self._exchange.add_body(body)
