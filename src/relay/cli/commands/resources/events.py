@@ -54,7 +54,7 @@ _REPLAYS = {
     "missing": ("missing", "the events that were never queued"),
     "all": ("all", "all events, even delivered ones"),
 }
-"""Each `--status` that resends a period's events (a replay): the API's `mode`, and the confirmation prompt's words."""
+"""The API's `mode` and the confirmation prompt's words, for each `--status` that resends a period (a replay)."""
 
 _RETRIES_LEFT = (
     "This covers only dead letters. To send the retrying deliveries now too, run `relay recover --since WHEN`."
@@ -134,7 +134,7 @@ def list_all(
         heading = "More matches" if is_whole else "Partial matches"
         if number > 0:
             streams.line(f"\n{heading}")
-        elif not is_whole:
+        elif not is_whole:  # A first table of whole matches needs no heading.
             streams.line(heading)
         _show_events(relay, streams, events, filters)
 
@@ -447,7 +447,7 @@ def _resend_period(
 
 
 def _reject_options(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
-    """Raise a usage error if one of the options in `names` was given. `context` names what it conflicts with."""
+    """Raise a usage error if one of the options in `names` was given. `context` names the conflicting argument."""
     for option in click.get_current_context().command.params:
         if option.name in names and option.name in chosen:
             raise click.UsageError(f"{option.opts[0]} cannot be used with {context}.")

@@ -54,11 +54,12 @@ class Plan:
     endpoints: dict[str, EndpointRouting] = field(default_factory=dict)
     # The old and the new event type prefix of each source whose prefix changes.
     changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)
-    supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
+    # The vendor sources whose secret this file decides: it gives one, or the source has no readable one.
+    supplied_secrets: set[str] = field(default_factory=set)
     invalid_sources: set[str] = field(default_factory=set)  # The sources whose entries have errors.
     # When each secret was changed outside an apply, by source or endpoint ID. It is read from the audit log on demand.
     outside_secret_changes: dict[str, datetime] | None = None
-    # A source's `forward_to` generates endpoint entries and fields. This maps their paths to its path, for errors.
+    # The path of the `forward_to` that generated each endpoint entry or field. Errors are reported at that path.
     origins: dict[Path, Path] = field(default_factory=dict)
 
     @property
@@ -75,22 +76,25 @@ class Plan:
     def resolve_omitted(
         self, path: Path, given: Fields, current: Fields, defaults: Fields, parts: dict[str, Fields] | None = None
     ) -> Fields:
-        """Return the fields to apply. Report or reset the omitted fields whose `current` values differ from `defaults`.
+        """Return the fields to apply: those in `given`, plus any resets.
 
-        A change merges some objects, such as `transformation`, instead of replacing them. `parts` has the defaults
-        inside those objects, by field name.
+        An omitted field may have a `current` value that is not its default. With `resets_omitted`, it is reset.
+        Otherwise, it is listed in `omitted`.
+
+        A change merges some objects, such as `transformation`, instead of replacing them, so their fields can be
+        omitted too. `parts` maps the name of each such object to the defaults of its fields.
         """
         resets = _resets(given, current, defaults)
-        names = list(resets)
+        omitted_names = list(resets)
         for name, inner_defaults in (parts or {}).items():
             if isinstance(given.get(name), dict) and current.get(name):
                 inner_resets = _resets(given[name], current[name], inner_defaults)
                 resets[name] = given[name] | inner_resets
-                names += (f"{name}.{part}" for part in inner_resets)
+                omitted_names += (f"{name}.{part}" for part in inner_resets)
         if self.resets_omitted:
             return given | resets
-        if names:
-            self.omitted.append(ConfigOmission(path=list(path), fields=names))
+        if omitted_names:
+            self.omitted.append(ConfigOmission(path=list(path), fields=omitted_names))
         return given
 
     def reject(self, path: Path, detail: str) -> None:

@@ -58,6 +58,7 @@ async def _require_drained(client: Client, endpoint: Endpoint, before: UUID, dea
 
 
 async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) -> None:
+    """Warn if events that arrived during the removal were not delivered. This runs after the commit."""
     if oldest := await _oldest_undelivered(client, endpoint):
         since = timestamps.write(ids.EPOCH + timedelta(milliseconds=ids.unix_ms(oldest)))
         warning = (
@@ -82,8 +83,8 @@ async def _has_open_deliveries(client: Client, endpoint: Endpoint, before: UUID)
 async def _oldest_undelivered(client: Client, endpoint: Endpoint) -> UUID | None:
     """Return the ID of the oldest delivery that the removed endpoint did not get, if any.
 
-    Discarded dead letters are ignored. All those from before the apply are discarded, or the removal would have been
-    rejected.
+    Skipping discarded dead letters leaves only the late events: an older dead letter that was not discarded would have
+    prevented the removal.
     """
     read = partial(client.deps.store(HistoryReader).deliveries, endpoint.tenant, endpoint.id, limit=_PAGE_SIZE)
     oldest = NEWEST  # The highest possible ID.

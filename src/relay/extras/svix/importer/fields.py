@@ -62,7 +62,7 @@ def missing_headers(original: Json, copy: Json) -> list[str]:
 
 
 def without_headers(headers: Json, names: Collection[str]) -> Json:
-    """Leave out the shown headers that have these lowercase names."""
+    """Leave out the visible headers that have these lowercase names."""
     return {
         **headers,
         "headers": {name: value for name, value in headers["headers"].items() if name.lower() not in names},
@@ -113,13 +113,13 @@ def is_later(first: str | None, second: str | None) -> bool:
 def endpoint_fingerprint(
     key_digest: str, headers: Json, endpoint: Json | None = None, script: Json | None = None
 ) -> str:
-    """Hash an endpoint's parts, except its state.
+    """Hash an endpoint's signing key and headers, and its fields and script if given. `disabled` is ignored.
 
-    The signing key's digest is always among them, so the stored hash cannot be used to guess a password in the others.
+    The hash always covers the key, so nobody without the key can use it to guess a password in the other parts.
     """
-    shown = {name.lower(): value for name, value in headers["headers"].items()}
-    stateless = {**(endpoint or {}), "disabled": None}
-    return digest(json.dumps([key_digest, shown, sorted(_header_names(headers)), stateless, script], sort_keys=True))
+    visible = {name.lower(): value for name, value in headers["headers"].items()}
+    fields = {**(endpoint or {}), "disabled": None}
+    return digest(json.dumps([key_digest, visible, sorted(_header_names(headers)), fields, script], sort_keys=True))
 
 
 def _common_fields(item: Json) -> Json:

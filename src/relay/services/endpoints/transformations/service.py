@@ -123,10 +123,10 @@ async def try_on_recent_events(
     require_permission(ctx.caller, get_payload.permission)
     draft = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
     rule = rule_of(ctx.tenant, endpoint_id, draft.config)
-    unread = await Sampler(ctx).newest(rule, MAX_EXAMINED)
+    unread_receipts = await Sampler(ctx).newest(rule, MAX_EXAMINED)
     results, deadline = RecentResults(), ctx.deps.runtime.monotonic() + seconds
-    while unread:
-        events, unread = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread)
+    while unread_receipts:
+        events, unread_receipts = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread_receipts)
         for receipt, event in events.items():
             if ctx.deps.runtime.monotonic() >= deadline:
                 return replace(results, is_complete=False)
@@ -167,16 +167,18 @@ async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven |
     await ctx.use_quota(quota)
     # `merge` keeps `by_customer` only if the script is unchanged. Any other script counts as the caller's.
     if config.transformation and script.by_customer:
-        is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint_id, config.transformation.revision)
+        has_restricted_author = await ctx.deps.destinations.has_restricted_author(
+            endpoint_id, config.transformation.revision
+        )
     else:
         script = replace(script, by_customer=ctx.customer_access is not None)
-        is_restricted = ctx.is_restricted
-    shown = portal.shown_to(ctx.customer_access, config)
+        has_restricted_author = ctx.is_restricted
+    masked = portal.shown_to(ctx.customer_access, config)
     # Unmask the headers that are never secret, because the content type decides how the body is encoded.
     public = {name: value for name, value in config.headers.items() if name.lower() in PUBLIC_HEADERS}
+    shown = replace(masked, headers={**masked.headers, **public})
     keeps_body = config.sign_as_vendor and await needs_same_body(ctx, await load_endpoint(ctx, endpoint_id))
-    shown = replace(shown, headers={**shown.headers, **public})
-    return _Draft(shown, script, has_restricted_author=is_restricted, needs_same_body=keeps_body)
+    return _Draft(shown, script, has_restricted_author=has_restricted_author, needs_same_body=keeps_body)
 
 
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:

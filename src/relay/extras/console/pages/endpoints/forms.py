@@ -132,7 +132,7 @@ async def change(visit: PageVisit) -> Response:
         return await _form(
             visit, submitted_values(visit.form, visit.client.deps), {}, current.value, visit.form.text("seen")
         )
-    # The changed fields are found by comparison, so the form must have been filled from this revision.
+    # `change_body` compares the form with the current values, so the form must have been filled from this revision.
     if visit.form.text("seen") != etag(current):
         return await show_edit(visit, {"": _STALE_FORM})
     body, errors = change_body(visit.form, as_json(current.value))
@@ -141,7 +141,7 @@ async def change(visit: PageVisit) -> Response:
     if not errors:
         try:
             changes = parse_body(EndpointChange, body)
-            # If the user saved before the preview appeared, the next page shows any harm to recent events.
+            # If the change would harm recent events and the user has not seen the preview, the next page shows it.
             harm = await impact_to_confirm(visit, preview_subscription)
             changed = await change_endpoint(
                 visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision})
@@ -160,9 +160,9 @@ async def change(visit: PageVisit) -> Response:
 
 
 async def _show_new_secret(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
-    """Show a new secret after a change has replaced the endpoint's copy of the vendor's secret.
+    """Give the endpoint a new secret and show it, after a change has stopped it from signing with the vendor's.
 
-    A change never returns a secret, so this rotates it once more.
+    The change has already replaced the secret, but a change never returns one. A rotation does.
     """
     given = parse_body(SecretGiven, {"overlap_seconds": 0})
     rotated = (await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given)).value

@@ -125,8 +125,9 @@ def _overall_status(status: EventStatus, limits: Collection[str], *, is_erased: 
     if is_erased and not is_fully_acked:
         return wording.ERASED
     if status.outcome is not None:
-        is_partial = status.outcome == "closed_incomplete" and is_fully_acked
-        finished = wording.PARTLY_CANCELED if is_partial else _OUTCOMES[status.outcome]
+        # A discarded delivery is not acked, so here a cancellation made the receipt incomplete.
+        is_partly_canceled = status.outcome == "closed_incomplete" and is_fully_acked
+        finished = wording.PARTLY_CANCELED if is_partly_canceled else _OUTCOMES[status.outcome]
         if status.canceled and status.had_cancellation:
             return Status(finished.label, finished.tone, f"{status.canceled} of {status.expected} canceled or replaced")
         return finished

@@ -178,7 +178,7 @@ def overview(
     """
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
-    failing_customers = None
+    failing_customers = None  # It is set only if some customers have failed for long enough to need action.
     if customers is not None and customers.failing > _count_briefly_failing_customers(tenant, signals, troubled):
         failing_customers = customers
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
@@ -270,7 +270,7 @@ def _count_briefly_failing_customers(tenant: str, signals: SignalsShown, trouble
 
 
 def _error(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> str | None:
-    """Return the endpoint's last error, or else the most common reason of its new dead letters."""
+    """Return a failing endpoint's last error, or else the most common reason of its new dead letters."""
     if endpoint.failing_since and endpoint.last_error:
         return endpoint.last_error
     for inflow in signals.dead_letter_inflow.data:
@@ -346,9 +346,10 @@ def _failure_alerts(
         advice += f" {_VENDORS_DO_NOT_RESEND}"
     began = min((row.since for row in rows if row.since), default=None)
     recover = Link("Recover", "/console/recoveries" + (f"?{urlencode({'began': began})}" if began else ""))
-    if customers and (customers.verdict == "page" or not own_rows):
+    is_widespread = customers is not None and customers.verdict == "page"
+    if customers and (is_widespread or not own_rows):
         title = describe_customers(customers.active, customers.failing, None)
-        if customers.verdict == "page":
+        if is_widespread:
             advice = f"{suggest_remedy(customers.shared_symptom)}, then recover."
             yield Alert("failing", "bad", title, recover, advice, customers.common_error)
         else:
@@ -360,7 +361,10 @@ def _failure_alerts(
 
 
 def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
-    """Mention dead letters if no alert or row covers any, as with a customer's or a paused endpoint's."""
+    """Yield a note about dead letters, unless an alert or a row already shows some.
+
+    For example, the dead letters of a customer or of a paused endpoint may have no alert or row.
+    """
     dead = signals.depth.dead
     has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
     if dead and not has_problem and not any(row.dead for row in rows):
