@@ -86,8 +86,8 @@ _SESSION_SETTINGS = {
 async def _skip_reset(_: Connection) -> None:
     """Skip asyncpg's connection reset, which would cost a round trip each time a connection is released.
 
-    No reset is needed: settings change only inside transactions or on borrowing, and code that takes a session lock
-    releases it.
+    No reset is needed: callers change settings only inside transactions, and `_acquire` updates the one that it sets.
+    Code that takes a session lock releases it.
     """
 
 
@@ -179,7 +179,8 @@ class Database(StatementRunner):
         if commits.value is not None:
             settings["synchronous_commit"] = commits.value
         connections: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
-        # These sessions show other processes which version of Relay is connected: see `upgrade_gate`.
+        # These sessions show other processes which version of Relay is connected: see `upgrade_gate`. Each has the
+        # temporary name `CONNECTING` until `announce_schema` has announced its version.
         announces_version = name in ANNOUNCING_SESSIONS
 
         async def dial(*args: Any, **kwargs: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
@@ -283,7 +284,7 @@ class Database(StatementRunner):
             for step in (*shared.version_steps, *shared.last_steps):
                 await step()
             await connection.execute("select")  # This raises in an aborted transaction. A commit would only roll back.
-        for step in shared.later_steps:
+        for step in shared.later_steps:  # The block postponed these until after the commit.
             await step()
 
     @asynccontextmanager

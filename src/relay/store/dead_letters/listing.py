@@ -95,7 +95,10 @@ class GroupCursor(NamedTuple):
 
 
 FIRST_GROUP = GroupCursor(_NIL_ID, DeadReason.EXHAUSTED)
-"""The cursor for the first page of the dead-letter summary, which starts with events that matched no routing rule."""
+"""The cursor for the first page of the dead-letter summary, which starts with events that matched no routing rule.
+
+Any reason would do except `NO_ROUTE`, which would give the cursor that follows those events.
+"""
 
 
 @dataclass(frozen=True, slots=True)

@@ -154,7 +154,10 @@ class LeaseRequest(NamedTuple):
         return [(self.batch + index) // count for index in reversed(range(count))]
 
     def arguments(self) -> dict[str, object]:
-        """Return the arguments that every leasing statement takes. Each list follows the order of `endpoints`."""
+        """Return the arguments that every leasing statement takes. Each list follows the order of `endpoints`.
+
+        `busy` counts this process's deliveries in flight to each endpoint, and `windows` has its concurrency limits.
+        """
         allowance = self.allowance
         return {
             "busy": [allowance.busy.get(endpoint, 0) for endpoint in self.endpoints],
@@ -226,7 +229,7 @@ class ClaimStore:
         Args:
             allowance: This process's limits, which apply in addition to each endpoint's own.
             quorum: Also read the server's timeline, which a quorum check needs.
-            select_payloads: Chooses the large payloads to read. An event's deliveries share one copy.
+            select_payloads: Chooses the large payloads to read, by default all. An event's deliveries share one copy.
 
         Raises:
             ClaimInterrupted: The database failed after the leases were committed.
@@ -377,6 +380,7 @@ def _add_delivery(
         claim.missing_events += ((row["id"], token),)
         return
     claim.deliveries.append(_claimed(row, event, payload, token))
+    # `queued_by` is set only if the delivery was queued by a later transaction than the one that appended its event.
     claim.written_by.append(row["queued_by"] or event["written_by"])
     claim.event_ages.append(event["event_age"])
 

@@ -5,7 +5,8 @@ endpoint. Live events take priority over these deliveries, as they do over those
 
 - A "page" is a list of (receipt ID, event type) rows.
 - An event "skipped" the endpoint if it got no delivery because the endpoint was disabled.
-- At a `latest_only` endpoint, an event is "outdated" if it would overwrite a later one.
+- At a `latest_only` endpoint, an event is "outdated" if it would overwrite a later one. It is "possibly outdated" if
+  Relay cannot tell, because a later event was erased or pruned.
 """
 
 from __future__ import annotations
@@ -39,7 +40,8 @@ def endpoint_rule(row: asyncpg.Record) -> Rule:
 class EventSender:
     """One transaction's work on a page of events: match, lock, then queue. A dry run neither locks nor writes.
 
-    `is_pinned` means that the endpoint's channels are payload versions. See has_default_channels.sql.
+    `is_pinned` means that the endpoint's channels are payload versions. The caller then also looks for events on other
+    channels, because the endpoint may have been on another version before.
     """
 
     def __init__(
@@ -54,8 +56,8 @@ class EventSender:
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
         self._outdated: set[UUID] = set()
-        self._possibly_outdated: set[UUID] = set()  # Events that an erased or pruned event may have outdated.
-        self.maybe_outdated = 0  # How many of those `queue` left out.
+        self._possibly_outdated: set[UUID] = set()
+        self.maybe_outdated = 0  # The number of possibly outdated events that `queue` left out.
         self.closed: tuple[ReceiptsClosed, ...] = ()  # Telemetry for the receipts that `queue` closed as outdated.
 
     async def match(self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]) -> tuple[list[UUID], int]:
@@ -91,11 +93,11 @@ class EventSender:
     async def _match(
         self, rule: Rule, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
     ) -> tuple[list[UUID], int]:
-        rules = RuleSet(0, [rule])
+        rules = RuleSet(version=0, rules=[rule])
         wanted: list[UUID] = []
-        has_reserved_type = False
+        has_reserved_type = False  # For a `relay.*` type, a match also depends on the event's source.
         for receipt, event_type in page:
-            if event_type is None:
+            if event_type is None:  # For example, the event was pruned.
                 continue
             if event_type.startswith(RESERVED_PREFIX):
                 has_reserved_type = True
@@ -162,7 +164,7 @@ class EventSender:
         without_delivery = [row["receipt_id"] for row in sendable if not row["id"]]
         if self._dry_run or not sendable:
             return len(existing_deliveries), len(without_delivery), erased_count
-        redriven = await self._requeuer.restart(existing_deliveries, "any", is_bulk=True)
+        redriven = await self._requeuer.restart(existing_deliveries, which="any", is_bulk=True)
         await self._requeuer.reopen(redriven)
         created = await self._requeuer.add_deliveries(without_delivery, self._endpoint, is_bulk=True)
         queued = [row["id"] for row in redriven] + created
