@@ -27,7 +27,7 @@ class ReceiverCredentials:
     token_params: dict[str, str] = field(default_factory=dict)
     # Whether the `Authorization` header came from the `user:password@` of a URL given to the Svix-compatible API.
     has_url_credentials: bool = False
-    # The secret fields of each of the transport's credential objects, such as `aws`, in `EndpointConfig.credentials`.
+    # The secret fields of each object in `EndpointConfig.credentials`, by the object's name, such as `aws`.
     secrets: dict[str, dict[str, Secret]] = field(default_factory=dict)
 
 

@@ -58,7 +58,7 @@ def compare_format(
     # Without Content-Length, an editor may have added the final line break. So try the body with and without it.
     trimmed = captured.body if "content-length" in captured.headers else captured.body.rstrip(b"\r\n")
     candidates = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
-    # With a shared prefix, as in `v1=NEW,OLD`, only the first signature follows the prefix.
+    # With a shared prefix, as in `v1=NEW,OLD`, only the first signature has it. So also verify with no prefix.
     prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
     verifiers = [replace(scheme, prefix=prefix, tolerance_seconds=math.inf) for prefix in prefixes]
     # Check the encoding separately, because the verifier accepts both uppercase and lowercase hex.
@@ -73,6 +73,7 @@ def compare_format(
             if change:
                 message = f"The signature does not match. It would with these hmac fields: {json.dumps(change)}"
                 return [Difference("signature_mismatch", message, change)]
+            # The unchanged format produces this signature, so the difference must be in the rest of the headers.
             message = "The secret and signed_text are right. Check the prefix, and which timestamp is signed."
             return list(_header_differences(hmac, captured, secret, url)) or [Difference("header_differs", message)]
     message = (

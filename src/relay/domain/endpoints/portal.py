@@ -141,9 +141,9 @@ def changed_by_customer(
 ) -> EndpointConfig:
     """Return the endpoint to store after a customer changed `old` into `new`.
 
-    If a URL has a new origin, or a declared credential changed, the organization's secret headers, `tls` and `oauth2`
-    are dropped. So are those of a customer's key, if the caller is a session. The result records which credentials the
-    customer now owns. It becomes `public_only` if a restricted customer chose its recipient.
+    If a URL has a new origin, or a declared credential changed, the endpoint loses any secret headers, `tls` and
+    `oauth2` that the caller does not own. The result records which credentials the customer now owns. It becomes
+    `public_only` if a restricted customer chose its recipient.
 
     `supplied` names the credentials whose real values were in the request. Sending the current URL again does not count
     as choosing it.
@@ -163,8 +163,8 @@ def changed_by_customer(
         new = _with_only_owned_credentials(new, owned)
     callers_entries = [access.entry(name) for name in _credentials(new) if name in owned]
     fields = [*callers_entries, *_unchanged_entries(old, new)]
-    # The `SECRET_SOURCE` metadata names a vendor source. Unless the endpoint is `public_only`, the `implied_links`
-    # module may then let it sign with that source's secret.
+    # With the `SECRET_SOURCE` metadata, an endpoint asks to sign with a vendor source's secret. The `implied_links`
+    # module may grant that, unless the endpoint is `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
     # Whether the change affects what the vendor's signature covers, or who receives it.
     directs_signature = new.sign_as_vendor and any(
@@ -254,8 +254,8 @@ def exposes_url(config: EndpointConfig) -> bool:
     """Return whether a customer's script could read a credential in a URL that someone else set."""
     if masked_url(config) == config.url:
         return False
-    owned_by_caller = (SESSION.owned(config), _CUSTOMER_KEY.owned(config))
-    return any("transformation" in owned and "url" not in owned for owned in owned_by_caller)
+    owned_by_session_and_key = (SESSION.owned(config), _CUSTOMER_KEY.owned(config))
+    return any("transformation" in owned and "url" not in owned for owned in owned_by_session_and_key)
 
 
 def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointConfig:
