@@ -63,7 +63,7 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
     except NotMigrated as error:
         raise CannotRun(f"Cannot restore {path}: {error}.") from error
     _check_backup_keys(settings, directory, contents)
-    selection = contents.selection
+    selection = contents.selection  # The PostgreSQL schema that has Relay's tables, and the dump's entries for it.
     warn_of_new_database(settings, log)
     async with AsyncExitStack() as stack:
         if is_embedded:

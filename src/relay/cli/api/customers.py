@@ -73,8 +73,8 @@ def include_customers(relay: ApiClient) -> None:
     if relay.spans_tenants:
         return
     try:
-        # The caller acts as an organization if it sees exactly one, and no standard tenant. An operator that has not
-        # selected an organization sees every tenant, even if it selected a customer.
+        # The caller acts as an organization if it sees exactly one, and no standard tenant. Check the selected tenant
+        # too: an operator still sees every tenant after selecting a customer.
         organizations = first_two_tenants(relay, "organization")
         if len(organizations) == 1 and read_settings().tenant in (None, organizations[0]["id"]):
             relay.spans_tenants = not first_two_tenants(relay, "standard")

@@ -130,6 +130,7 @@ class TelegramDriver(ChatDriver):
     )
     message_fields = FIELDS
     finish_message = staticmethod(finish_message)
+    # Hides the part of a token such as `123456789:AAH...` that follows the colon.
     log_redaction = (":", re.compile(r"(?P<kept>:(?<=[0-9]{5}:))[A-Za-z0-9_-]{25,}"))
 
     def interpret(self, result: SendResult, base_url: str) -> SendResult:

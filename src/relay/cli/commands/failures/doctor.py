@@ -58,9 +58,8 @@ def _with_uids(finding: Finding) -> Finding:
 def _show(streams: Streams, report: Report) -> None:
     """Print a summary, the problems, a line of notes, the passed checks and the skipped ones.
 
-    Checks that were skipped for the same reason share a line.
-
-    An entry is a list of findings about the same endpoint or source, with the worst one first.
+    Each of the report's entries is a list of findings about one endpoint or source, with the worst one first. Checks
+    that were skipped for the same reason share a line.
     """
     by_level = defaultdict(list)
     for entry in report.entries:

@@ -207,6 +207,7 @@ async def _idempotency_key(
         str | None, Header(alias="Idempotency-Key", description=IDEMPOTENCY_KEY, examples=["redrive-of-monday"])
     ] = None,
 ) -> RequestKey | None:
+    # The unused parameter declares the header in OpenAPI.
     # As in ingest, a repeated header is joined into one value, which is then rejected.
     lines = request.headers.getlist("idempotency-key")
     if not lines:

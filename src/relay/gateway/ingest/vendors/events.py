@@ -102,7 +102,7 @@ class VendorEvents:
         secrets = source.secrets(self._deps.runtime.monotonic())
         outcome = receive(source.options, secrets, source.verify_token, sent, at.timestamp())
         if outcome is Rejection.SECRET_MISSING and source.revision.secret_id is not None:
-            return Rejection.SECRET_UNREADABLE
+            return Rejection.SECRET_UNREADABLE  # The source has a secret, but no key can decrypt it.
         # The request contains credentials (tokens) that must be encrypted for storage, but the key is unavailable.
         if isinstance(outcome, VendorEvent) and outcome.tokens and source.token_key is None:
             return Rejection.SECRET_UNREADABLE
@@ -132,7 +132,7 @@ class VendorEvents:
             receipt_id = receipt_of(outcome.body)
             if not isinstance(outcome, AlreadyStored):
                 if trace is not None:
-                    trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, 1)
+                    trace.record_publish(info.validated - arrived, runtime.monotonic() - arrived, caller, count=1)
                     trace.record_event(posted.type, submission.envelope.event_id, receipt_id, posted.forwarded)
                 accepted = LastEvent(runtime.now(), posted.type, receipt_id)
                 self._activity.record(source.id, accepted)
@@ -142,6 +142,7 @@ class VendorEvents:
                 self._deps.emit(IdempotentReplay())
                 self._activity.record(source.id, duplicate)
                 return duplicate
+            # The first copy was lost, so submit this one again as a new event.
         raise ProblemError(STALE)
 
     async def append_test(self, source_id: UUID, request: VendorRequest) -> EventAccepted:
