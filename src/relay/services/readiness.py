@@ -136,7 +136,7 @@ class Readiness:
         """Check that enough standbys confirm a new commit, at a quorum above 1."""
         if await self._barrier.confirmed(now=True):
             return OK
-        return self._barrier.unavailable_reason or OK
+        return self._barrier.unavailable_reason or OK  # There is no reason if the quorum has returned meanwhile.
 
     async def _dispatcher(self) -> str:
         ago = await self._health.seconds_since(DISPATCHER)

@@ -46,7 +46,7 @@ async def diagnose_database(
 ) -> Findings:
     """Run all database checks, then call `diagnose_contents` if the schema is up to date.
 
-    `settings` locate the database, and the checks use `effective_settings`.
+    `settings` locate the database. The checks use `effective_settings`, which are the running Relay's if known.
     """
     try:
         installation = find_installation(settings)

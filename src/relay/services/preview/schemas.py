@@ -60,7 +60,10 @@ class SchemaTrial:
         self._stored: dict[tuple[str, SchemaName], StoredSchema] = {}
 
     async def affected_types(self) -> list[str]:
-        """Return the types whose versions change, and all other sent types if the tenant becomes strict."""
+        """Return the types whose versions change, and all other sent types if the tenant becomes strict.
+
+        The types most at risk come first, because a preview may stop before it has tried them all.
+        """
         tenant = self._ctx.tenant
         changed_types = {name.type for name in self._proposal.schemas}
         becomes_strict = tenant not in self._before.strict and tenant in self._after.strict
@@ -81,21 +84,24 @@ class SchemaTrial:
         tally.start(event_type=event_type)
         still_rejected = 0
         events = await self._sample(event_type)
-        now_pinning = _sources_that_began_to_pin(events)
+        pinning_sources = _sources_that_began_to_pin(events)
         async for event, content in self._trial.read(events, with_payloads=True):
             if content is None:
                 tally.skip(event, Skipped.without_payload(event))
                 continue
             request = await self._request(event, content.payload)
             passes_today = await self._violation(self._before, request) is None
-            reason = await self._violation(self._after, request)
+            violation_after = await self._violation(self._after, request)
             is_unpinned = request.requested_schema is None
-            if reason and passes_today and is_unpinned and event.source in now_pinning:
+            if violation_after and passes_today and is_unpinned and event.source in pinning_sources:
                 # The source has since begun to pin a version, so assume that it sends no more events like this one.
                 tally.assumptions.append(assumes_pins(event.source, event_type))
-                reason = None
-            tally.record(event, {"rejected": reason} if reason and passes_today else {}, is_current=passes_today)
-            if reason and not passes_today:
+                tally.record(event, {}, is_current=True)
+            elif violation_after and passes_today:
+                tally.record(event, {"rejected": violation_after}, is_current=True)
+            else:
+                tally.record(event, {}, is_current=passes_today)
+            if violation_after and not passes_today:
                 still_rejected += 1
             is_pin_unknown = event.is_schema_pinned is None
             if is_unpinned and event.schema and is_pin_unknown:

@@ -11,7 +11,7 @@ The inputs are the store's `DeliveryView` and `ReceiptView`. Among their fields:
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from datetime import datetime
 from typing import Any
 from uuid import UUID
@@ -231,16 +231,9 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         yield receipt.TimelineEvent(TimelineWhat.ACCEPTED, view.committed_at)
     yield from _routing_events(view)
     yield from _past_redrives(view)
-    listed_redrives = {ended.redriven_at for ended in view.past} | {view.routed_at}
+    past_redrive_times = {before.redriven_at for before in view.past}
     for delivery in view.deliveries:
-        # List the re-drive that routed the event, but not for a delivery that a later replay added. Such a delivery is
-        # in generation 0, and its `redriven_at` is the time of that replay.
-        is_from_later_replay = not delivery.generation and delivery.redriven_at not in (None, view.routed_at)
-        if view.routed_at is not None and not is_from_later_replay:
-            yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
-        # Skip the latest re-drive if it was already listed with the delivery's earlier history.
-        if delivery.redriven_at is not None and delivery.redriven_at not in listed_redrives:
-            yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
+        yield from _other_redrives(delivery, view.routed_at, past_redrive_times)
         if canceled := delivery.cancellation:
             yield receipt.TimelineEvent(
                 _canceled_or_replaced(canceled.replaced_by), canceled.at, delivery.consumer, delivery.id
@@ -253,6 +246,20 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
         yield receipt.TimelineEvent(TimelineWhat.CLOSED, view.closed_at)
 
 
+def _other_redrives(
+    delivery: DeliveryView, routed_at: datetime | None, past_redrive_times: Container[datetime]
+) -> Iterator[receipt.TimelineEvent]:
+    """Yield the re-drive that first routed the event, and the delivery's latest one unless it is already listed."""
+    has_separate_redrive = delivery.redriven_at not in (None, routed_at)
+    # A replay can add a delivery after the routing. It is in generation 0, and `redriven_at` is the replay's time.
+    is_from_later_replay = not delivery.generation and has_separate_redrive
+    if routed_at is not None and not is_from_later_replay:
+        yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, routed_at, delivery.consumer, delivery.id)
+    latest = delivery.redriven_at
+    if latest is not None and has_separate_redrive and latest not in past_redrive_times:
+        yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, latest, delivery.consumer, delivery.id)
+
+
 def _canceled_or_replaced(replaced_by: UUID | None) -> TimelineWhat:
     return TimelineWhat.REPLACED if replaced_by else TimelineWhat.CANCELED
 
@@ -260,17 +267,17 @@ def _canceled_or_replaced(replaced_by: UUID | None) -> TimelineWhat:
 def _past_redrives(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
     """Yield each past re-drive of a delivery, and the dead letter, acknowledgment or cancellation that preceded it."""
     consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
-    for ended in view.past:
-        consumer = consumers[ended.delivery_id]
-        if ended.dead_at is not None:
-            yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
-        if ended.acked_at is not None:
-            yield receipt.TimelineEvent(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
-        if ended.canceled_at is not None:
+    for before in view.past:
+        consumer = consumers[before.delivery_id]
+        if before.dead_at is not None:
+            yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, before.dead_at, consumer, before.delivery_id)
+        if before.acked_at is not None:
+            yield receipt.TimelineEvent(TimelineWhat.ACKED, before.acked_at, consumer, before.delivery_id)
+        if before.canceled_at is not None:
             yield receipt.TimelineEvent(
-                _canceled_or_replaced(ended.replaced_by), ended.canceled_at, consumer, ended.delivery_id
+                _canceled_or_replaced(before.replaced_by), before.canceled_at, consumer, before.delivery_id
             )
-        yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
+        yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, before.redriven_at, consumer, before.delivery_id)
 
 
 def _routing_events(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:

@@ -3,8 +3,8 @@
 A failover starts a new timeline and can lose recent commits, so a caller that waits for the quorum must know which
 timeline it wrote to. Inside `track_timelines`, every connection that can write records its server's timeline.
 
-Without a quorum, the server's epoch stands in for its timeline. That is its start time, which a restart or a failover
-changes. It is recorded only if the server has synchronous standbys.
+At a quorum of 1 (`quorum=False`), the server's epoch stands in for its timeline. The epoch is the server's start time,
+which a restart or a failover changes. It is recorded only if the server has synchronous standbys.
 """
 
 from __future__ import annotations

@@ -77,10 +77,12 @@ class TaskStep:
     async def take(self, failures: int) -> RecoveryCounts:
         """Take the task's next step and return its counts. `failures` is the number of failed steps just before it."""
         task, phase = self._task, Phase(self._task["phase"])
+        # Only the first step enables the endpoint. A dry run only pretends to, so every step sees it still disabled.
+        is_before_enabling = phase is Phase.START or task["dry_run"]
         # `cause` says why the endpoint is disabled, and `is_named` whether the recovery was started for it alone.
-        # A dry run enables nothing, so its endpoint is still disabled in the later phases.
-        can_enable = (phase is Phase.START or task["dry_run"]) and may_enable(task["cause"], is_named=task["is_named"])
-        is_disabled_again = phase is not Phase.START and task["cause"] in ("failing", "gone") and not can_enable
+        can_enable = is_before_enabling and may_enable(task["cause"], is_named=task["is_named"])
+        is_disabled_by_relay = task["cause"] in ("failing", "gone")  # "gone" means that the receiver returned 410.
+        is_disabled_again = phase is not Phase.START and is_disabled_by_relay and not can_enable
         # A task that holds the order runs to its end. Otherwise, live events would overtake the rest.
         can_queue = task["is_active"] or task["holds_order"]
         if phase is Phase.CLEAN_UP or (task["is_canceled"] and not task["holds_order"]):
@@ -118,7 +120,7 @@ class TaskStep:
     async def _hold_order(self) -> None:
         """Stop ordered deliveries from becoming due, and make those that are already due wait again."""
         await on(self._connection).execute("hold_order", self._task["id"])
-        keeps_retries = False
+        keeps_retries = False  # Even a delivery that awaits a retry loses its turn.
         await on(self._connection).execute("add_order_change", *self._endpoint, keeps_retries)
         await on(self._connection).execute("apply_order_change", self._task["endpoint_id"], PAGE_SIZE)
 
@@ -171,8 +173,8 @@ class TaskStep:
         connection, task, counts = self._connection, self._task, self._counts
         sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
         page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
-        # Find the events that the endpoint subscribed to when they skipped it, and those that it subscribes to now.
-        # Either search may stop early, and returns how many rows of the page it examined.
+        # An event needs a new delivery if the endpoint subscribed to it when it was skipped, and still does.
+        # Each of these two searches may stop early, and returns how many rows of the page it examined.
         skipped, examined = await sender.match_skipped(page, _is_replayable)
         subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
@@ -184,7 +186,7 @@ class TaskStep:
         )
         counts.redriven, counts.replayed, counts.expired = await sender.queue(selected)
         self.closed, counts.maybe_outdated = sender.closed, sender.maybe_outdated
-        if not task["dry_run"]:
+        if not task["dry_run"]:  # Ask the circuit breaker for a probe, with no particular delivery.
             await request_probes(connection, task["tenant"], {task["endpoint_id"]: None})
         if await self._drop_listed(counts.examined):
             counts.recovered = 1
