@@ -39,7 +39,8 @@ def script_input(
 ) -> ScriptInput:
     """Return a script's input, which is the same for every attempt while the endpoint is unchanged.
 
-    `max_values` is how many JSON values fit in memory. It bounds the conversion of a form.
+    `max_values` is how many JSON values fit in memory. A vendor's form is converted to JSON, unless it has more than
+    twice that many control characters, which take six bytes each in JSON.
     """
     payload, content_type = readable_payload(claimed.payload, claimed.content_type, claimed.forwarded, 2 * max_values)
     return ScriptInput(

@@ -96,7 +96,7 @@ def run_script(request: Request) -> Response:
     deadline = time.process_time() + request.seconds
     extra_features: frozenset[str] = frozenset()
     while True:
-        response = _run_exactly(request, extra_features, deadline)
+        response = _run_keeping_digits(request, extra_features, deadline)
         feature = _missing_feature(response.failure) if response.failure else None
         if not feature or feature in extra_features:
             return response
@@ -110,10 +110,11 @@ def _missing_feature(failure: ScriptFailure) -> str | None:
     return "lenient" if _INVALID_FORMAT.match(failure.message) else None
 
 
-def _run_exactly(request: Request, extra_features: frozenset[str], deadline: float) -> Response:
+def _run_keeping_digits(request: Request, extra_features: frozenset[str], deadline: float) -> Response:
     """Run a script with BigInts. If it uses one as a double, try the MIXED and then the BOXED representation.
 
-    A later run's output is normally used only if a run with plain doubles gives the same, apart from rounding.
+    The output of those two normally counts only if a run with plain doubles gives the same, apart from rounding. If
+    neither counts, return the first run's failure, or the MIXED output if the script was written for BigInts.
     `extra_features` are the features that earlier runs lacked.
     """
 
@@ -126,22 +127,22 @@ def _run_exactly(request: Request, extra_features: frozenset[str], deadline: flo
         return exact
     mixed = _run(remaining(), extra_features, Integers.MIXED)
     # A script that was written for BigInts may differ from Node.js on purpose, and may catch BigInt errors.
-    is_deliberate = knows_bigints(request.code) and not mixed.failure
-    if _has_unrelated_failure(mixed) or (is_deliberate and _CAUGHT_BIGINT not in mixed.warnings):
+    is_for_bigints = knows_bigints(request.code) and not mixed.failure
+    if _has_unrelated_failure(mixed) or (is_for_bigints and _CAUGHT_BIGINT not in mixed.warnings):
         return mixed
     # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
     if _agrees_with_doubles(remaining(), extra_features, mixed):
         return mixed
     if not needs_bigints(request.code):
         boxed = _run(remaining(), extra_features, Integers.BOXED)
-        if _has_unrelated_failure(boxed) and not is_deliberate:
+        if _has_unrelated_failure(boxed) and not is_for_bigints:
             return boxed
         if _agrees_with_doubles(remaining(), extra_features, boxed):
             return boxed
     # If time ran out, a comparison above may have been interrupted. Choosing by it could differ on a retry.
     if time.process_time() >= deadline:
         return Response(failure=OUT_OF_TIME)
-    return mixed if is_deliberate else exact
+    return mixed if is_for_bigints else exact
 
 
 def _has_unrelated_failure(response: Response) -> bool:
@@ -171,15 +172,15 @@ def _run(request: Request, extra_features: frozenset[str], integers: Integers) -
     """Run a script once, with one representation of large integers."""
     call = request.call or _NO_CALL
     input_text = call.properties + b" " + call.payload
-    code, literals = with_exact_literals(request.code, input_text, integers)
+    code, id_literals = with_exact_literals(request.code, input_text, integers)
     features = used_features(code) | extra_features
     input_and_code = input_text + b" " + code
     # This prelude keeps the digits of long numbers. It is None if the script cannot meet one.
-    number_prelude = exact_prelude(input_and_code, features, literals, integers)
+    number_prelude = exact_prelude(input_and_code, features, id_literals, integers)
     has_long_numbers = number_prelude is not None
     expects_doubles = has_long_numbers and (integers is Integers.BOXED or not knows_bigints(request.code))
     if expects_doubles:
-        code = _adapt(code, integers)
+        code = _adapt_to_large_integers(code, integers)
     # Exact arithmetic can produce the same digits as rounding, so check the output only if doubles may be involved.
     may_round = has_long_numbers and (expects_doubles or integers is Integers.MIXED or "conversion" in features)
     is_rounded = has_new_long_integer if integers is Integers.BOXED else has_rounded_integer
@@ -191,7 +192,7 @@ def _run(request: Request, extra_features: frozenset[str], integers: Integers) -
     deadline = time.process_time() + request.seconds
     try:
         _define_handler(context, code)
-        if request.call is None:
+        if request.call is None:  # The request is only to check the script.
             context.eval(SOURCES["check"])
             return Response()
         may_catch_bigint_errors = integers is Integers.MIXED and not expects_doubles
@@ -205,7 +206,7 @@ def _run(request: Request, extra_features: frozenset[str], integers: Integers) -
         elif may_round and is_rounded(input_and_code, response.properties + b" " + (response.body or b"")):
             response = Response(failure=_ROUNDED)
         elif response.body and _is_unchanged(call, response.body):
-            response.body = None
+            response.body = None  # The original payload is sent.
         if call.is_preview and not response.failure and response.properties != _CANCELED:
             response.warnings = _ignored_properties(context, call)
     except (_quickjs.JSException, TypeError, ValueError) as error:
@@ -223,7 +224,7 @@ def _call_strictly(context: _quickjs.Context, call_handler: _quickjs.Object) -> 
             context.eval("throw __bigIntError")
 
 
-def _adapt(code: bytes, integers: Integers) -> bytes:
+def _adapt_to_large_integers(code: bytes, integers: Integers) -> bytes:
     """Rewrite a script whose author expects only doubles."""
     if integers is Integers.BOXED:
         return with_boxes_as_numbers(code)
@@ -349,7 +350,7 @@ def _describe(error: str, code: bytes) -> ScriptFailure:
         message += _BIGINT_REMEDY
     if message == "ReferenceError: Intl is not defined":
         message += ". Use the toLocaleString method of a number or a date."
-    # Line 1 is the prelude, and the script starts on line 2.
+    # Line 1 is the prelude. The script starts on line 2, because `_define_handler` puts a newline before it.
     script_lines = [number - 1 for number in map(int, _FRAME.findall(stack)) if number > 1]
     line = script_lines[0] if script_lines else None
     return _ENGINE_LIMITS.get(message) or ScriptFailure(FailureKind.EXCEPTION, message, line)

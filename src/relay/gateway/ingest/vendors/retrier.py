@@ -93,7 +93,7 @@ class RejectionRetrier:
                 outcome = self._verify(source, base_url, kept, at)
             if isinstance(outcome, Rejection):
                 return outcome
-            if isinstance(outcome, Reply):
+            if isinstance(outcome, Reply):  # The vendor only wanted a response, so there is no event.
                 return Retried.HANDSHAKE
             # This key deduplicates an event without an ID whose copies are in several rejections. It includes the
             # secret's ID, so the same content is a new event after a later change of the secret.
@@ -106,9 +106,9 @@ class RejectionRetrier:
                 retry_key=key,
                 rejected_at=at,
             )
-            if activity := await self._events.append(arrival, source, outcome):
-                return Retried.DUPLICATE if isinstance(activity, LastDuplicate) else Retried.ACCEPTED
-            credentials = await self._cache.latest()
+            if appended := await self._events.append(arrival, source, outcome):
+                return Retried.DUPLICATE if isinstance(appended, LastDuplicate) else Retried.ACCEPTED
+            credentials = await self._cache.latest()  # The source has changed, so nothing was stored.
         raise ProblemError(STALE)
 
     def _verify(self, source: VendorSource, origin: str, kept: KeptRequest, at: datetime) -> Outcome:
