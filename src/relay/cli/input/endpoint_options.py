@@ -271,7 +271,9 @@ def _file_option(flag: str, help_text: str) -> Callable[[F], F]:
 
 def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
     """Build the request body from the given flags. Raise `click.UsageError` if they are invalid."""
-    headers = _headers(given, streams)
+    header_files = parse_pairs(given["header_files"], "=", "NAME=FILE")
+    _check_one_stdin(given, header_files.values())
+    headers = _headers(given["headers"], header_files, streams)
     body = {
         "url": given["url"],
         "name": given["name"],
@@ -304,17 +306,19 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
     return {**{name: value for name, value in current.items() if name.lower() not in dropped}, **given}
 
 
-def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
-    """Return the custom headers. First check that at most one of all the file flags reads stdin."""
-    files = parse_pairs(given["header_files"], "=", "NAME=FILE")
-    all_files = list(files.values())
+def _check_one_stdin(given: Mapping[str, Any], header_files: Iterable[str]) -> None:
+    """Raise `click.UsageError` if more than one of the file flags reads stdin."""
+    all_files = list(header_files)
     for name, value in given.items():
         if name.endswith("_file") or name.startswith("tls_"):
             all_files.append(value)
     if all_files.count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
-    read = {name: read_secret(file, streams) for name, file in files.items()}
-    return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
+
+
+def _headers(pairs: Iterable[str], files: Mapping[str, str], streams: Streams) -> dict[str, str]:
+    from_files = {name: read_secret(file, streams) for name, file in files.items()}
+    return {**parse_pairs(pairs, ":", "NAME:VALUE"), **from_files}
 
 
 def _declared_credentials(given: Mapping[str, Any], streams: Streams) -> dict[str, dict[str, object]]:

@@ -133,7 +133,9 @@ def _key(number: int, shape: BacklogShape) -> str | None:
     return f"key-{number % shape.ordering_keys}" if shape.ordering_keys else None
 
 
-def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int, key: str | None) -> NewEvent:
+def _new_event(
+    endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int, ordering_key: str | None
+) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
@@ -146,7 +148,7 @@ def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition:
         content_type="application/json",
         payload=body,
         payload_sha256=digest,
-        forwarded=with_ordering_key((), key),
+        forwarded=with_ordering_key((), ordering_key),
     )
     deliveries = zip(ids.delivery_ids(receipt, len(endpoints), os.urandom), endpoints, strict=True)
-    return NewEvent(envelope, partition, None, tuple(deliveries))
+    return NewEvent(envelope, partition, key=None, fan_out=tuple(deliveries))

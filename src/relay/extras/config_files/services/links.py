@@ -1,8 +1,8 @@
 """Connect a file's endpoints to its sources, which are planned first.
 
 An entry is an endpoint's fields in the file. Its link consists of `source`, which limits it to one source's events, and
-`sign_as_vendor`, which makes Relay send those with the vendor's signature. The endpoint follows the source's secret if
-it signs as the vendor and its `signature` profile has the vendor's format. It then holds a copy of that secret.
+`sign_as_vendor`, which makes Relay send those with the vendor's signature. If the endpoint signs as the vendor and its
+`signature` profile has the vendor's format, it "follows" the source's secret: it holds a copy of that secret.
 
 A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that omits `source` keeps it, even with
 `reset_omitted`, because the endpoint would otherwise get every source's events.
@@ -63,12 +63,14 @@ async def expand_forwarding(
 
 
 def _handler_name(source: str, url: str, existing: Mapping[str, Endpoint]) -> str:
-    """Name the endpoint of a `forward_to`. Reuse the name of a handler at this URL, or else use the source's name."""
-    names = []
+    """Name the endpoint of a `forward_to` after its source, unless the source's handler at `url` has another name."""
+    handlers_at_url = []
     for name, endpoint in existing.items():
         if endpoint.config.source == source and endpoint.config.url == url:
-            names.append(name)
-    return names[0] if names and source not in names else source
+            handlers_at_url.append(name)
+    if not handlers_at_url or source in handlers_at_url:
+        return source
+    return handlers_at_url[0]
 
 
 def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
@@ -91,9 +93,9 @@ def _merged(implied: Fields, entry: Fields, current: Endpoint | None) -> Fields:
 def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> Fields:
     """Infer the link of a new entry that is written as in 0.4.0, which had neither of the `LINK_FIELDS`.
 
-    Such an entry can ask for a source's secret by naming the source in its metadata, under `SECRET_SOURCE`. The name
-    alone links the entry only if this file also decides that source's secret, because 0.4.0 then gave the secret to the
-    endpoint.
+    The usual evidence is the entry's secret or filter. If that gives no link, use the source that the entry's metadata
+    names under `SECRET_SOURCE`, but only if this file also decides that source's secret. In that case, 0.4.0 gave the
+    source's secret to the endpoint.
     """
     linked = with_requested_link(config, secret, plan.vendors, WEBHOOKS)
     named_source = config.metadata.get(SECRET_SOURCE)
@@ -152,9 +154,11 @@ def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new:
     options = plan.vendor_options.get(vendor.name)
     omits_link = LINK_FIELDS.isdisjoint(fields)
     added = added_conflicts(old, new, options, vendor.secret) if old and omits_link else []
-    for conflict in added or find_conflicts(new, options, vendor.secret):
-        plan.warnings.append(f"{new.name}: {describe_conflict(conflict, is_signing=not added)}")
-    return {"sign_as_vendor": False} if added else {}
+    keeps_signing = not added
+    conflicts = find_conflicts(new, options, vendor.secret) if keeps_signing else added
+    for conflict in conflicts:
+        plan.warnings.append(f"{new.name}: {describe_conflict(conflict, is_signing=keeps_signing)}")
+    return {} if keeps_signing else {"sign_as_vendor": False}
 
 
 def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied: Secret | None) -> None:

@@ -125,6 +125,7 @@ async def _plan_sources_and_endpoints(
     endpoint_entries = await expand_forwarding(plan, config.sources, config.endpoints, old_endpoints)
     await plan_endpoints(ctx, plan, settings, old_endpoints, endpoint_entries, types, prune=prunes_endpoints)
     # Move the sources' steps to the end, so that the response lists the sections in a file's order.
+    # A step is a pair: a change, and the function that writes it.
     plan.steps.sort(key=lambda step: step[0].section == "sources")
 
     new_routing = replace(old_routing, sources=plan.sources, endpoints=plan.endpoints)

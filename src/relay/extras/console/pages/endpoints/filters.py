@@ -34,7 +34,7 @@ async def submit(visit: PageVisit) -> Response:
     if not errors:
         try:
             if visit.form.has("save"):
-                # If the user saved before the preview appeared, the next page shows any harm to recent events.
+                # If the user has not seen the filter's effect on recent events, and it is harmful, show it afterward.
                 harm = await impact_to_confirm(visit, preview_subscription)
                 changed = await change_endpoint(
                     visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})

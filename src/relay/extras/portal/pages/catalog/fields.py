@@ -99,7 +99,7 @@ class _Reader:
             if properties or items:
                 self.is_whole = False
             return
-        if not properties:
+        if not properties:  # Descend into the items. If there are none, this yields nothing.
             yield from self.fields(items, f"{path}[]", enclosing, depth + 1)
             return
         enclosing = {**enclosing, _identity(parts): path}
