@@ -100,8 +100,8 @@ LAG_SCAN_SIZE = 20_000
 class LagSample:
     """The worst delivery lag in a range of endpoints.
 
-    `late` is the lag in seconds, or None if none of the endpoints can receive deliveries. `resume_after` is the cursor
-    for the next range, or None after the last endpoint.
+    `late` is the lag in seconds, which is negative if nothing is due yet. It is None if no endpoint can be late, as
+    when all are paused. `resume_after` is the cursor for the next range, or None after the last endpoint.
     """
 
     late: float | None
@@ -151,7 +151,8 @@ class QueueReporter:
         breakers = await on(connection).fetch("open_breakers", timeout=timeout)
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
-        self.backlog = row["pending"] if row["in_flight"] or lag is not None else 0
+        can_send = row["in_flight"] or lag is not None
+        self.backlog = row["pending"] if can_send else 0
         # This maps each tenant to the age of its oldest open receipt, and whether the tenant is a customer.
         ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open_ages = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
@@ -233,6 +234,7 @@ class HealthStore:
         """
         try:
             async with self._database.transaction() as connection:
+                # With so little memory, the probe's sort has to write a temporary file.
                 await connection.execute("set local work_mem = '64kB'")
                 row = await on(connection).fetch_one("probe_writes", _PROBE_KILOBYTES)
         except StoreUnavailable as error:

@@ -43,7 +43,7 @@ class RecoverySteps(JobSteps):
                 after, found = await self._search(connection, job)
                 wait = 0.0
         await on(connection).execute("advance_recovery", job["id"], after, wait)
-        return StepResult(found)
+        return StepResult(handled=found)
 
     async def _search(self, connection: Connection, job: asyncpg.Record) -> tuple[str | None, int]:
         """Add the next tenants' tasks. Return the last tenant, or None at the end, and the number of tasks."""
@@ -79,9 +79,11 @@ class RecoveryTaskSteps(JobSteps):
         step = TaskStep(connection, task, self._entropy, self._limits)
         counts = await step.take(job["failures"])
         await _add_counts(connection, task["recovery_id"], counts)
+        receipts_closed = step.closed
         if not counts.queued or task["dry_run"]:
-            return StepResult(0, step.closed)
-        return StepResult(counts.queued, (ReceiptsRedriven(counts.queued), *step.closed), has_new_deliveries=True)
+            return StepResult(handled=0, events=receipts_closed)
+        events = (ReceiptsRedriven(counts.queued), *receipts_closed)
+        return StepResult(handled=counts.queued, events=events, has_new_deliveries=True)
 
 
 async def _add_counts(connection: Connection, recovery_id: UUID, counts: RecoveryCounts) -> None:

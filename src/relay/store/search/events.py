@@ -97,7 +97,10 @@ class EventSearch:
     async def page(
         self, query: Query, start: SearchPosition, *, limit: int, deliveries: int
     ) -> Page[tuple[ReceiptView, Match], SearchPosition]:
-        """Return the next matches, newest first. Raise `UnknownConsumer` if the filter names an unknown endpoint."""
+        """Return up to `limit` matches. `deliveries` is the most deliveries to load for each.
+
+        Matches are newest first within a pass. Raise `UnknownConsumer` if the filter names an unknown endpoint.
+        """
         if query.filters.until:
             start = start._replace(before=min(start.before, ids.first_at(query.filters.until)))
         clock = asyncio.get_running_loop().time
@@ -181,7 +184,7 @@ class _Walk:
             if filters:
                 ranges, self._planned_to = await self._plan()
                 self._ranges.extend(ranges)
-            else:
+            else:  # This pass can find nothing, so skip to its end.
                 self._planned_to = self._lowest_id
         if filters and self._ranges:
             within = self._ranges.popleft()
@@ -189,7 +192,7 @@ class _Walk:
             candidates, read_to = await self._matcher.candidates(filters, within, size, self._limits.window_bytes)
             await self._collect([event for event in candidates if event.size <= LARGE_BYTES])
             self.large_events = [event for event in candidates if event.size > LARGE_BYTES]
-            if read_to > within.first:
+            if read_to > within.first:  # Put back the part of the range that the window did not reach.
                 self._ranges.appendleft(IdRange(within.first, read_to))
 
     def _advance(self, before: UUID) -> None:
@@ -251,10 +254,10 @@ class _Walk:
                 continue
             event_pass, match = found
             receipt = event.receipt_id
-            if current is event_pass is SearchPass.WORDS:
+            if current is SearchPass.WORDS and event_pass is SearchPass.WORDS:
                 self.position = self.position._replace(found_words=True)
             if current is SearchPass.REST and event_pass is SearchPass.WORDS:
-                # `WORDS` returned this event only if it is in one of those ranges. Otherwise, `REST` must return it.
+                # `WORDS` returned this event only if it is in `indexed_ranges`. Otherwise, `REST` must return it.
                 if self.position.found_words and receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
                     indexed_ranges, checked_to = await self._indexed_ranges(remaining)
