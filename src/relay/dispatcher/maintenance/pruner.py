@@ -138,7 +138,7 @@ class Pruner:
             await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
 
     async def _expire_successes(self) -> None:
-        """Clear the expired attempts that are stored in delivery rows, as a successful first attempt can be."""
+        """Clear expired attempts from delivery rows. A successful first attempt can be stored in its delivery's row."""
         while True:
             started = self.runtime.monotonic()
             examined = await self.store.expire_successes(self.windows.attempts_days, batch=SUCCESS_BATCH)

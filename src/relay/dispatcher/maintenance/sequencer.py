@@ -64,8 +64,8 @@ class Sequencer:
             release = await self._store.release()
             self.is_used = release.is_used
             self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
-            for telemetry_event in release.closed:
-                self._emit(telemetry_event)
+            for receipts_closed in release.closed:
+                self._emit(receipts_closed)
             if release.released:
                 released_at = self._runtime.monotonic()
                 self._notify_due(release.endpoints)
@@ -82,7 +82,10 @@ class Sequencer:
                 await self._wait_while_unused()
 
     async def _wait_while_unused(self) -> None:
-        """Pause, then wait for a notification or for the poller to find work."""
+        """Wait out one poll interval, and then until the poller finds work.
+
+        A notification ends the wait, but no sooner than `UNUSED_PACE_SECONDS`.
+        """
         await self._runtime.sleep(UNUSED_PACE_SECONDS)
         await self._wakeup.wait(self._poll_seconds - UNUSED_PACE_SECONDS)
         waits = [

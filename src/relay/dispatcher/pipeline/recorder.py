@@ -63,7 +63,7 @@ PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
 RELAXED_PACE_SECONDS = 0.050
-"""The longer interval that applies if every outcome is a success that nothing is waiting for."""
+"""Replaces `PACE_SECONDS` if the batch has only successes, and nothing is waiting for them to be recorded."""
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
@@ -85,7 +85,7 @@ class PendingRelease:
     delay_seconds: float
     error: str | None = None
     dead_reason: DeadReason | None = None
-    # Whether `error` says why Relay cannot sign as the vendor.
+    # Whether Relay could not sign as the vendor. If so, the endpoints are marked as failing.
     is_unsigned: bool = False
 
     def can_merge(self, other: PendingRelease) -> bool:
@@ -140,7 +140,7 @@ class Recorder:
 
     @property
     def postponed(self) -> int:
-        """The number of entries that wait for a locked endpoint. Claims skip such endpoints, which bounds it."""
+        """The number of writes that wait for a locked endpoint. It is bounded, because claims skip such endpoints."""
         return len(self._postponed_outcomes) + len(self._postponed_releases)
 
     def is_stalled(self) -> bool:
@@ -258,7 +258,7 @@ class Recorder:
         ]
 
     async def _postpone_held(self, release: PendingRelease, leases: list[tuple[UUID, UUID]], written: int) -> None:
-        """Postpone the leases that a write skipped and that are still valid. `written` counts the ones it handled."""
+        """Postpone the leases that are still held after a write, which handled only `written` of them."""
         held = await self._queue.still_held(leases) if written < len(leases) else set()
         if held:
             remaining = tuple((delivery, token) for delivery, token in leases if delivery in held)

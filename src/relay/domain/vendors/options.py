@@ -119,6 +119,7 @@ def find_provider(name: str) -> Provider:
         return PROVIDERS[name]
     similar = get_close_matches(name[:64].lower(), PROVIDERS, n=1, cutoff=0.8)
     suggestion = f" (did you mean {similar[0]}?)" if similar else ""
+    # Only the generic providers, such as `hmac`, have no `checked_against`.
     listed = sorted(vendor.name for vendor in PROVIDERS.values() if vendor.checked_against)
     raise InvalidOption(
         "provider",
@@ -173,7 +174,7 @@ def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_
 
 
 def changed_overrides(provider_name: str, old: Mapping[str, Any], change: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a source's overrides after a change, or raise `InvalidOption`. A null `keep_rejected` means true."""
+    """Return a source's overrides after a change, or raise `InvalidOption`. `keep_rejected` defaults to true."""
     return {"keep_rejected": True} | parse_options(provider_name, {**old, **change}).to_json()
 
 
@@ -191,7 +192,7 @@ def keep_equivalent(
             options = parse_options(provider_name, overrides, has_former_types=has_former_types)
         except InvalidOption:
             return None
-        # Compare the response separately, because `options` omits it if the source has no challenge.
+        # Compare `challenge_response` separately, because `options` omits it if the source has no challenge.
         response = overrides.get("challenge_response") or options.provider.challenge_response
         return replace(options, _overrides={}), response
 
@@ -329,6 +330,7 @@ def _declare_headers(
 
 
 def _is_signature(name: str) -> bool:
+    """Return whether a header's name suggests a signature, and the header is of a kind that handlers get."""
     reaches_handlers = header_kind(name) in (HeaderKind.PROOF, HeaderKind.ORDINARY)
     return bool(_SIGNATURE_HEADER.search(name)) and reaches_handlers
 

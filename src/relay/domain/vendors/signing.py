@@ -120,9 +120,10 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     if original.has_omitted_headers:
         passed.update([HEADERS_OMITTED])
 
-    # Sign the request as it will be sent. "Opaque" signatures are those that only the vendor can compute.
+    # Sign the request as it will be sent.
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
     sent |= {name.lower(): value for name, value in headers} | passed
+    # Only the vendor can compute an "opaque" signature, so it is kept only if the body is unchanged.
     is_same_body = original.opaque_signatures and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
     opaque_signatures = dict(original.opaque_signatures) if is_same_body else {}
     raw_headers = [(name.encode(), value.encode()) for name, value in (sent | opaque_signatures).items()]
@@ -132,7 +133,8 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     authentication: dict[str, str] = {}
     further_schemes = _further_schemes(options, original) if schemes else []
     for scheme in further_schemes + schemes:
-        authentication.update(scheme.sign(request, keys, now, original.layouts.get(scheme.header, USUAL_LAYOUT)))
+        layout = original.layouts.get(scheme.header, USUAL_LAYOUT)  # How the vendor formatted this signature.
+        authentication.update(scheme.sign(request, keys, now, layout))
     needs_vendors_private_key = keys and not schemes
     if needs_vendors_private_key and not original.is_test:
         schemes = _public_key_schemes(options, original, opaque_signatures)
@@ -203,8 +205,8 @@ def _select_schemes(
 ) -> list[Scheme]:
     """Return the schemes that the vendor used.
 
-    They may be unknown, or outdated because the secret has changed to or from the standard form, `whsec_...`. Then
-    return the schemes that fit the secret, preferring those that the event's `header_names` indicate.
+    If the event does not record them, return the schemes that fit the secret, preferring those that the event's
+    `header_names` indicate. Do the same if the secret has since changed to or from the standard form, `whsec_...`.
     """
     usable = [scheme for scheme in options.schemes if scheme.can_sign(secret)]
     used = [scheme for scheme in usable if scheme.header in original.layouts]
@@ -257,7 +259,7 @@ def _public_key_schemes(
 
 
 def _with_query(url: str, query: str) -> str:
-    """Add the vendor's parameters. Most vendors do not sign them, so they cannot replace the URL's own."""
+    """Add the vendor's query parameters. The URL's own take precedence, because most vendors do not sign theirs."""
     base, _, url_query = url.partition("?")
     taken = {_parameter_name(field) for field in url_query.split("&") if field} | {_METHOD_OVERRIDE}
     added = "&".join(field for field in query.split("&") if _parameter_name(field) not in taken)

@@ -90,7 +90,7 @@ class HttpDestination:
         return self.handler.combine(as_relay, as_vendor, self.signer_for(claimed), self.static_headers)
 
     def signer_for(self, claimed: ClaimedDelivery) -> Signer:
-        # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
+        # The claim says whether a rotation is in progress. If the endpoint changed after the claim, one may have begun.
         rotating = claimed.sign_with_previous or claimed.endpoint_revision < self.revision
         return self.overlap_signer if rotating else self.signer
 
@@ -166,7 +166,7 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
         # A handler that was written for GitHub expects GitHub's own name for the event, such as `issues`.
         event_name = encode_header_value(forwarded["x-github-event"])
         if not any(name.lower() == "x-hub-signature" for name, _ in static_headers):
-            static_headers += signer.older_headers(claimed.payload)
+            static_headers += signer.older_headers(claimed.payload)  # GitHub's legacy SHA-1 signature.
     return OutboundRequest(
         url=prepared.url,
         display_url=prepared.display_url,
