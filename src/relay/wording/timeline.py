@@ -204,9 +204,10 @@ def _is_clipped_by(step: Step, milestone: Step) -> bool:
     started_later = step.start - milestone.end >= MAX_CLOCK_SKEW_MS
     if overrun <= 0 or started_later:
         return False
-    # An acknowledgment that precedes the attempt's end by `MAX_CLOCK_SKEW_MS` or more is not clock skew. It really
-    # arrived during the attempt, so the attempt keeps its length.
-    return overrun < MAX_CLOCK_SKEW_MS or (milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED)
+    # A failed attempt cannot end after its own dead letter. But an acknowledgment can really arrive during an attempt,
+    # so only a small overrun counts as clock skew.
+    is_own_dead_letter = milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED
+    return is_own_dead_letter or overrun < MAX_CLOCK_SKEW_MS
 
 
 def _belongs_to(entry: Moment, delivery: Delivery) -> bool:

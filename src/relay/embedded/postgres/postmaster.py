@@ -81,7 +81,7 @@ def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
 
 def _is_server(process: ProcessInfo) -> bool:
     """Return whether the process is a PostgreSQL server, as opposed to one of its children or another program."""
-    # The path of a program without arguments may have been split at spaces into several `args`.
+    # If there are no arguments, psutil may split the program's path at its spaces. `args[0]` is then only a part of it.
     has_no_arguments = process.command.endswith(f"/{process.name}") and process.name != ""
     program = process.name if has_no_arguments else process.args[0]
     is_child = process.command.startswith("postgres:")  # The children have titles such as "postgres: walwriter".

@@ -4,8 +4,8 @@ Notices are not queued. Each recipient has a "memory" of the problems that it wa
 the current problems differ from it. A problem's "subject" is the endpoint, source, tenant or installation that has it.
 `relay.domain.notices.changes` has the rules.
 
-A failure is "widespread" if many of an organization's customers fail at once. It is an "outage" if that happens
-within a day, which suggests a cause on Relay's side.
+A failure is "widespread" if many of an organization's customers fail at once. It is also an "outage" if it is
+widespread within a window of a day or less. Customers are not blamed for an outage.
 """
 
 from __future__ import annotations
@@ -191,13 +191,13 @@ class _Step:
         # The observer checks each subject for problems, as this recipient should see them.
         observer = Observer(
             memory,
-            recipient.delay,
-            recipient.held_at,
-            now,
-            recipient.is_customer,
-            recipient.endpoint_id,
-            timedelta(days=self.notifier.dead_days),
-            timedelta(days=self.notifier.delivered_days),
+            delay=recipient.delay,  # How long a problem must last before its notice.
+            held_at=recipient.held_at,  # The last time of a widespread failure in the recipient's organization.
+            now=now,
+            is_customer=recipient.is_customer,
+            own_endpoint=recipient.endpoint_id,
+            dead_letter_lifetime=timedelta(days=self.notifier.dead_days),
+            event_lifetime=timedelta(days=self.notifier.delivered_days),
         )
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):

@@ -59,7 +59,7 @@ def endpoint_title(endpoint: EndpointShown) -> str:
 
 
 def short_address(endpoint: EndpointShown) -> str:
-    """Return the endpoint's masked URL without `https://`, or the name of its transport if it has no URL."""
+    """Return the endpoint's masked URL without its HTTP scheme, or the name of its transport if it has no URL."""
     url = mask_endpoint_url(endpoint.url)
     return url.removeprefix("https://").removeprefix("http://") or DRIVERS[endpoint.transport].label
 
@@ -90,7 +90,8 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
     """
     if endpoint.state != "active":
         return "resume"
-    # `opens_at` is when the blocking limit ends. If every delivery is due after that, ending it early sends nothing.
+    # Suggest lifting a limit (`closed_by`) only if the next attempt is waiting for its end (`opens_at`). Otherwise,
+    # lifting it would send nothing.
     is_held_up = health.next_attempt_at is not None and health.next_attempt_at == health.opens_at
     if is_held_up and health.closed_by == "breaker":
         return "recover"

@@ -97,8 +97,8 @@ class MessageIn(Body):
         return None if days is None else days * 86_400
 
 
-# `_decode_fields` decodes a body's known fields, but leaves the `_RAW_FIELDS` as JSON text. `_split_fields` leaves all
-# of them as JSON text.
+# `_decode_fields` decodes a body's known fields, but leaves the `_RAW_FIELDS` as JSON text. `_split_fields` leaves
+# every known field as JSON text.
 _RAW_FIELDS = ("payload", "data", "tags")
 _FIELDS = {field.alias: Any for field in MessageIn.model_fields.values()} | dict.fromkeys(_RAW_FIELDS, msgspec.Raw)
 _decode_fields = msgspec.json.Decoder(TypedDict("_Fields", _FIELDS, total=False)).decode  # type: ignore[operator]  # Built at run time.
@@ -120,7 +120,7 @@ def _decode(body: bytes) -> dict[str, Any]:
 
 
 def _decode_message(body: bytes) -> dict[str, Any]:
-    """Decode a body except for its payload, which may contain the lone surrogates that msgspec rejects."""
+    """Decode a body, leaving its payload as JSON text. The payload may have lone surrogates, which msgspec rejects."""
     fields: dict[str, Any]
     try:
         fields = _decode(body)
