@@ -177,7 +177,7 @@ class Claimer:
         while (remaining := offer.requested_at + OFFER_SECONDS - self._runtime.monotonic()) > 0:
             if offer.is_closed:
                 self._offer = None
-                await self._start(offer.claim, offer.plan, offer.requested_at)
+                await self._start_sending(offer.claim, offer.plan, offer.requested_at)
                 self._note_payload_sizes(offer.plan, offer.claim)
                 return
             self._wakeup.reset()
@@ -215,9 +215,9 @@ class Claimer:
         return await self._run_plan(await self._plan(SCAN_SIZE))
 
     async def claim_announced(self, announced: Sequence[UUID]) -> tuple[Claim, dict[UUID, UUID]]:
-        """Give a turn to the endpoints of deliveries that were read from the broker, and run one claim.
+        """Give a turn to the endpoints of the delivery IDs that a message broker announced, and run one claim.
 
-        Also return the announced deliveries that are still due and worth retrying soon, mapped to their endpoints.
+        Return the claim, and the announced deliveries that are still worth claiming soon, mapped to their endpoints.
         """
         due = await self._queue.scans.locate(announced) if announced else {}
         now = self._runtime.monotonic()
@@ -258,6 +258,7 @@ class Claimer:
         self._emit_blocked(await self._lease(ClaimPlan(dict.fromkeys(page.due, 0)), ClaimAllowance(others=0)))
 
     def _is_page_due(self) -> bool:
+        """Return whether to scan a page now. First request a scan if one was signaled or an endpoint was dropped."""
         if self._scan_requests.take() or self._rotation.has_overflowed:
             self._rotation.has_overflowed = False
             self._scanner.request()
@@ -339,7 +340,7 @@ class Claimer:
         has_waited_for_rate_limit = self._rotation.end_refills(plan.max_deliveries)
         if has_waited_for_rate_limit:
             allowance = replace(allowance, is_rate_limited=True)
-        claim = await self._claim(plan, allowance)
+        claim = await self._lease_and_send(plan, allowance)
         self._note_payload_sizes(plan, claim)
         remainders = {
             endpoint: left for endpoint, left in claim.remainders.items() if endpoint not in retried_by_caller
@@ -353,22 +354,21 @@ class Claimer:
         if not plan.has_large_payloads and not claim.large:
             return
         sizes = {delivery.endpoint_id: 0 for delivery in claim.deliveries}
-        for endpoint, _, size in claim.large.values():
+        for endpoint, _, size in claim.large.values():  # An endpoint without a large payload keeps the size 0.
             sizes[endpoint] = max(size, sizes.get(endpoint, 0))
         for endpoint, size in sizes.items():
             self._in_flight.queues.directory.set_payload_size(endpoint, size)
 
-    async def _claim(self, plan: ClaimPlan, allowance: ClaimAllowance) -> Claim:
-        """Claim one batch of deliveries and start sending them."""
+    async def _lease_and_send(self, plan: ClaimPlan, allowance: ClaimAllowance) -> Claim:
         requested_at = self._runtime.monotonic()
         claim = await self._shielded_lease(plan, allowance) if plan.max_deliveries else Claim()
-        await self._start(claim, plan, requested_at)
+        await self._start_sending(claim, plan, requested_at)
         return claim
 
-    async def _start(self, claim: Claim, plan: ClaimPlan, requested_at: float) -> None:
+    async def _start_sending(self, claim: Claim, plan: ClaimPlan, requested_at: float) -> None:
         """Report a finished claim, and pass its deliveries on to be sent."""
         duration = self._runtime.monotonic() - requested_at
-        self._admission.settle_unread(claim)
+        self._admission.settle_unread(claim)  # Release or dead-letter the deliveries that came without a payload.
         self._emit_blocked(claim)
         endpoints = {delivery.endpoint_id for delivery in claim.deliveries}
         if len(endpoints) < len(plan.max_deliveries):
@@ -376,7 +376,7 @@ class Claimer:
         if claim.deliveries:
             self._emit(DeliveriesClaimed(len(claim.deliveries), len(endpoints), duration))
             await self._admission.admit(claim, plan.holders, requested_at)
-        elif claim.remainders:
+        elif claim.remainders:  # Deliveries are pending, but none was claimed.
             await self._admission.refresh_quorum()
         self._emit(LoopSucceeded(Loop.CLAIMER, len(claim.deliveries)))
 

@@ -8,7 +8,7 @@ An endpoint with `adaptive_concurrency` also gets "credit", so that a burst need
 credit, new events may exceed the window while half of the process's slots are free. Credit ends when the endpoint has a
 backlog, has not responded for `SLOW_SECONDS`, or has "trouble": a failure, a 429 or congestion.
 
-An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
+An endpoint is "suspect" if its last attempt failed or it has not responded for a while. Results also update
 the endpoint's `EndpointStanding` (responsive, slow, untested or failing) in the `EndpointDirectory`. Its tenant and its
 standing form its `CapacityHolder`, whose share of the slots it uses.
 """
@@ -36,7 +36,7 @@ It then gets more slots only through `lend_slot`, one at a time.
 """
 
 SLOW_SECONDS = 2.0
-"""A response that takes this long makes its endpoint slow. After a faster one, `is_proven` is true for this long."""
+"""A response that takes this long makes its endpoint slow. A faster one is "quick" (see `is_proven`)."""
 
 STUCK_SECONDS = 0.1
 """After this long at its concurrency limit, an endpoint is "stuck", and claims record the wait as a deferral."""
@@ -88,7 +88,8 @@ class EndpointQueue:
     credit: int = 0
     # The state of `adaptive_concurrency`, which `on_timed_response` creates.
     adaptive: AdaptiveConcurrency | None = None
-    # A claim reports an endpoint as suspect after any error. `mark_suspect` ignores that until this time.
+    # Claims report the endpoint as suspect even after an error that `adaptive_concurrency` tolerates. `mark_suspect`
+    # ignores their reports until this time.
     trusted_until: float = -math.inf
 
 
@@ -239,7 +240,7 @@ class EndpointQueues:
             self._quick_at.move_to_end(profile.holder.tenant)
 
     def is_proven(self, tenant: str, now: float) -> bool:
-        """Return whether one of the tenant's endpoints has just responded quickly."""
+        """Return whether one of the tenant's endpoints gave a quick response in the last `SLOW_SECONDS`."""
         return now - self._quick_at.get(tenant, -math.inf) < SLOW_SECONDS
 
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:

@@ -39,7 +39,8 @@ class ReencryptionBatch:
 class SecretUser:
     """An endpoint or source that uses a secret.
 
-    `is_previous` marks a rotated secret that is still valid, and `is_config` a receiver's credentials.
+    `is_previous` marks a rotated secret that is still valid. `is_config` marks a secret in an endpoint's configuration
+    or transformation, as opposed to its signing secret.
     """
 
     kind: str
@@ -167,7 +168,7 @@ class Reencryption:
                 is_older_key = marker["key_id"] in self._vault.key_ids and marker["key_id"] != self._vault.newest
                 if marker["ciphertext"] in lost_ciphertexts or is_older_key:
                     await on(connection).execute("retire_key_mark", marker["ciphertext"])
-                    await on(connection).execute("discard_shared_tokens")
+                    await on(connection).execute("discard_shared_tokens")  # Delete the cached OAuth2 tokens.
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:

@@ -41,7 +41,7 @@ _NO_TURN = nullcontext()
 
 
 class _Unsent(NamedTuple):
-    """A response that has waited for its client `since` a time on the event loop's clock."""
+    """A response that is waiting for its client. `since` is on the event loop's clock."""
 
     tenant: str
     size: int
@@ -110,6 +110,7 @@ class PayloadMemory:
         """Return whether another response fits. To make space, abort those that have waited for `hold_seconds`."""
         while True:
             own = [reservation for reservation, unsent in self.unsent.items() if unsent.tenant == tenant]
+            # The tenant's responses must fit together with the new one. Everyone's must fit without it.
             if own and self._unsent_bytes(own) + size > self._limit:
                 oldest = own[0]
             elif len(self.unsent) > 1 and self._unsent_bytes(list(self.unsent)) > self._limit:
@@ -146,7 +147,7 @@ class Reservation:
         if size > max(self.size, LARGE_BYTES):
             self.release()  # Otherwise, two growing reservations could wait for each other's memory.
             await self._memory.acquire(tenant, size, is_read=is_read)
-            self.size += size
+            self.size += size  # Add, because a concurrent call may also have gotten a turn during the wait.
             self._tenant = tenant
             if self._expiry is None:
                 self._expiry = asyncio.get_running_loop().call_later(self._memory.hold_seconds, self.release)

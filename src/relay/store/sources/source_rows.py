@@ -124,7 +124,10 @@ def read_vendor_secrets(rows: Iterable[asyncpg.Record], vault: Vault) -> dict[st
 
 
 def read_period(stored: asyncpg.Range[datetime] | None) -> UnmarkedPeriod | None:
-    """Convert a stored time range to the period in which only a vendor could use the source's name."""
+    """Convert a stored time range to the period in which only a vendor could use the source's name.
+
+    Release 0.3.0 did not mark an event as a vendor's, so its vendor events are recognized by this period.
+    """
     return None if stored is None else UnmarkedPeriod(stored.lower, stored.upper)
 
 
