@@ -46,6 +46,7 @@ def _repair_skip(endpoint: SkippedEndpointShown) -> Iterator[tuple[str, ...]]:
 def _repair_deliveries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
     """Yield the commands for the first outstanding delivery that the diagnosis describes."""
     code: str = receipt["diagnosis"]["code"]
+    # `no_customer` means that an organization's event named no customer, which a resend would not change.
     if code == DiagnosisCode.NO_ROUTE and not receipt.get("no_customer"):
         yield "events", "resend", receipt["receipt_id"]
         return
@@ -54,8 +55,9 @@ def _repair_deliveries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
         if delivery["reason"] == code:  # The diagnosis is the reason why this delivery is a dead letter.
             yield from _repair_dead_letter(receipt["receipt_id"], delivery, code)
             return
+    held_state = _HELD_STATES.get(code)  # None, which matches no delivery, if the diagnosis is not about a hold.
     for delivery in outstanding:
-        if delivery["endpoint_state"] == _HELD_STATES.get(code):
+        if delivery["endpoint_state"] == held_state:
             yield "endpoints", "resume", delivery["consumer"]
             return
 
@@ -64,7 +66,7 @@ def _repair_dead_letter(receipt_id: str, delivery: DeliveryShown, reason: str) -
     endpoint = delivery["consumer"]
     if delivery["endpoint_state"] in (PAUSED, DISABLED):
         yield "endpoints", "resume", endpoint
-    if has_no_endpoint(delivery):
+    if has_no_endpoint(delivery):  # The endpoint was removed.
         yield "dlq", "discard", "--endpoint", endpoint, "--reason", reason
     else:
         yield "events", "resend", receipt_id, "--endpoint", endpoint

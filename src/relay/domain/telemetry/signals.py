@@ -144,4 +144,5 @@ def percentile(counts: Sequence[int], fraction: float) -> float | None:
     in_earlier_buckets = cumulative[index] - counts[index]
     # How far into its bucket the rank lies, from 0 to 1.
     offset = (rank - in_earlier_buckets) / counts[index] if counts[index] else 1.0
+    # Scale down from the bucket's upper bound. An offset of 0 gives its lower bound.
     return BOUNDS[index] * math.pow(BUCKET_RATIO, offset - 1)

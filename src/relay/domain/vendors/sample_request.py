@@ -67,7 +67,7 @@ class _Draft:
 def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now: datetime) -> VendorRequest:
     """Return the request, or raise `InvalidOption` for `type` or `payload`. `unique` is its ID, and `now` is in UTC."""
     sample = SAMPLES.get(options.provider.name, GENERIC)
-    wanted_type = None if given.type is None else _vendors_type(options, sample, given.type)
+    wanted_type = None if given.type is None else _to_vendor_spelling(options, sample, given.type)
     default_type = sample.type or "test"
     is_sample = given.payload is None
     if given.payload is None:
@@ -78,8 +78,8 @@ def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now
     if wanted_type:
         draft = _with_type(draft, options, wanted_type, is_sample=is_sample)
 
-    # Collect a default value for each place that holds an ID, a type or a signed header. The vendor's own places count
-    # even if the source reads others, because the handler reads them.
+    # Collect a default value for each place that holds an ID, a type or a signed header. A source can override the
+    # places of the type and ID, but its handler still reads the vendor's own places, which `provider_options` has.
     provider_options = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
     defaults = dict.fromkeys((*provider_options.ids, *options.ids), str(unique))
     for reader_options in (options, provider_options):
@@ -114,7 +114,7 @@ def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
     return not needed.issubset(given.headers)
 
 
-def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
+def _to_vendor_spelling(options: VendorOptions, sample: Sample, text: str) -> str:
     """Convert a type that the user gave to the vendor's own spelling, without the source's prefix."""
     name = sample.spell_type(text.removeprefix(f"{options.type_prefix}."))
     try:
@@ -127,6 +127,7 @@ def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
 
 
 def _sample_body(sample: Sample, event_type: str, unique: UUID, now: datetime) -> bytes:
+    """Fill in the placeholders of a sample's body. The module `samples` explains each of them."""
     text = Template(sample.other_body(event_type) or sample.body).substitute(
         id=unique,
         hex=unique.hex,
@@ -155,7 +156,7 @@ def _from_payload(payload: bytes, headers: Mapping[str, str]) -> _Draft:
 
 def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample: bool) -> _Draft:
     """Write the wanted type into the draft, or raise `InvalidOption` if the source could not read it back."""
-    stored = normalize_type(wanted) if "[" in wanted else wanted
+    stored = normalize_type(wanted) if "[" in wanted else wanted  # Relay stores a type without brackets.
     if draft.type(options) == stored:
         return draft
     for placement in _placements(options, wanted):
@@ -186,7 +187,7 @@ def _placements(options: VendorOptions, event_type: str) -> list[dict[TypeFrom, 
         if any(part != piece for part, piece in pairs if isinstance(part, str)):
             continue
         placement = {part: piece for part, piece in pairs if not isinstance(part, str)}
-        if len(placement) < len(entry):  # A literal word such as Slack's `command` matched, so ignore the rest.
+        if len(placement) < len(entry):  # A literal word such as Slack's `command` matched. No other way applies.
             return [placement]
         placements.append(placement)
     return placements

@@ -31,6 +31,7 @@ def _load(path: Path) -> str:
 
 
 SOURCES = {path.stem: _load(path) for path in Path(__file__).with_name("prelude").glob("*.js")}
+"""The code of each prelude file as one line, by the file's name without `.js`."""
 
 _MENTIONS = {
     "Date": rb"Date",
@@ -124,6 +125,7 @@ def prepare(context: _quickjs.Context, used: frozenset[str], call: Call) -> str:
 
 
 def needs_python(used: frozenset[str]) -> bool:
+    """Return whether the prelude may call `_PYTHON_FUNCTIONS`. Formatting a date in a time zone needs them."""
     return "python" in used or used >= {"Date", "locale", "timeZone"}
 
 
@@ -152,8 +154,11 @@ def exact_prelude(
     `given` is the script's input and code, and `literals` are the long integers in that code.
 
     The returned code evaluates to an object that replaces `JSON` for parsing the input and serializing the output. It
-    is several times slower. With `Integers.MIXED`, the script's own parsing and conversions give doubles, except for
-    the `literals`, which become BigInts.
+    is several times slower.
+
+    `integers` says how to represent long integers. `EXACT` uses BigInts. `BOXED` uses objects that become doubles in
+    arithmetic. `MIXED` uses BigInts for the input and the `literals`, and doubles for anything else that the script
+    parses or converts.
     """
     parses_new_digits = used >= {"parse", "new digits"}
     if not (parses_new_digits or literals or may_round(given)):

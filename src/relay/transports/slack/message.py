@@ -21,6 +21,7 @@ _STEMS = rf"<!(?:{_EVERYONE}|subteam)|<@(?!{_EVERYONE})|(?<![a-z0-9])@{_EVERYONE
 _HANDLE_STEM = r"(?<![a-z0-9/=])@(?=[a-z0-9])"
 # An @ in a link's path, as in `https://example.com/@here`, is harmless. It matches without a stem, and so is skipped.
 _AT_IN_LINK = r"https?://[\w.-]+(?:/[\w.-]+)*/@"
+# The rest of a mention, such as `U123` after `<@`, or `^S123` after `<!subteam`.
 _AFTER_STEM = r"[a-z0-9^]*(?:[-._][a-z0-9]+)*"
 _FLAGS = re.IGNORECASE | re.ASCII
 _MENTION = re.compile(rf"{_AT_IN_LINK}|(?P<stem>{_STEMS}){_AFTER_STEM}", _FLAGS)
@@ -40,10 +41,11 @@ FIELDS = MessageFields(
 _MAX_TEXT_LENGTH = 40_000
 _MAX_BLOCK_TEXT_LENGTH = 3000
 _MAX_FIELD_LENGTH = 2000
-_MAX_LENGTH_IN = {"header": 150, "button": 75}
+_MAX_TEXT_LENGTH_BY_TYPE = {"header": 150, "button": 75}
 _MAX_BLOCKS = 50
 _MAX_ATTACHMENTS = 100
-_MAX_ITEMS_IN = {"section": ("fields", 10), "context": ("elements", 10), "actions": ("elements", 25)}
+_LIST_LIMIT_BY_TYPE = {"section": ("fields", 10), "context": ("elements", 10), "actions": ("elements", 25)}
+"""The field that holds a block's list, and the most items that the list can have."""
 
 _MENTION_ELEMENTS = {"broadcast": "range", "usergroup": "usergroup_id", "user": "user_id"}
 """The mentions in rich text, each with the field that says who is meant."""
@@ -69,19 +71,19 @@ def _finish(value: object, authorship: Authorship, mentions: re.Pattern[str], li
     if not isinstance(value, dict):
         return value
     kind = str(value.get("type"))
-    if kind in _MAX_ITEMS_IN:
-        items, max_items = _MAX_ITEMS_IN[kind]
+    if kind in _LIST_LIMIT_BY_TYPE:
+        items, max_items = _LIST_LIMIT_BY_TYPE[kind]
         check_limit(count_items(value, items), max_items, f"{items} in one {kind} block")
     if kind == "mrkdwn" and value.get("verbatim") is not True:
         mentions = _MENTION_OR_HANDLE  # Slack turns a user group's handle into a mention.
     target_field = _MENTION_ELEMENTS.get(kind)
     if target_field in value:
-        # A mention element becomes plain text unless the script wrote its type. Many events have a field named `user`,
-        # so for that type, the script must contain `user_id` instead.
+        # A mention element becomes plain text, unless its type is a word in the script and not in the event. Many
+        # events contain the word `user`, so for that type, the script only has to contain `user_id`.
         is_from_script = authorship.names("user_id") if kind == "user" else authorship.wrote(kind)
         if not is_from_script:
             value = {"type": "text", "text": f"@{value[target_field]}"}
-    limits = {"fields": _MAX_FIELD_LENGTH, "text": _MAX_LENGTH_IN.get(kind, limit)}
+    limits = {"fields": _MAX_FIELD_LENGTH, "text": _MAX_TEXT_LENGTH_BY_TYPE.get(kind, limit)}
     finished = {name: _finish(part, authorship, mentions, limits.get(name, limit)) for name, part in value.items()}
     return _shorten(finished, limit) if kind in ("mrkdwn", "plain_text") else finished
 

@@ -71,7 +71,7 @@ class LoadObserver:
 
     @property
     def parts(self) -> int:
-        """Return the number of progress reports: about one per second, rounded up to a multiple of four."""
+        """Return the number of progress reports: one per second up to `MAX_SAMPLES`, rounded up to a multiple of 4."""
         return QUARTERS * math.ceil(min(self.seconds, MAX_SAMPLES) / QUARTERS)
 
     async def until_done(self, generator: ChildProcess) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """Find the endpoints that each source feeds, and the event types that it has sent.
 
 A `SourceRouting` is a source, and an `EndpointRouting` is an endpoint, each reduced to the settings that decide
-routing.
+routing. An endpoint is "linked" to a source if its `source` setting names that source.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class FanOut:
     endpoints: list[EndpointShown]
     total: int
     unreachable: frozenset[str]
-    """The IDs of the endpoints that have this source, but can get none of its events."""
+    """The IDs of the endpoints that are linked to the source, but can get none of its events."""
     examined: int
     is_partial: bool
     may_send_to_customers: bool
@@ -78,7 +78,7 @@ async def read_fan_outs(ctx: Context, sources: Sequence[SourceShown], *, limit: 
 
 
 class _Match(NamedTuple):
-    """A source's endpoints. `unreachable` lists those that have this source, but can get none of its events."""
+    """A source's endpoints. `unreachable` lists the linked ones that can get none of its events."""
 
     endpoints: list[UUID]
     unreachable: list[UUID]
@@ -88,9 +88,9 @@ def _match(sources: Sequence[SourceRouting], routing_by_id: Mapping[UUID, Endpoi
     """Return each source's endpoints in the order of `routing_by_id`. Equal subscriptions are checked once."""
     by_subscription: dict[str, list[UUID]] = {}
     for endpoint_id, routing in routing_by_id.items():
-        # An endpoint for Relay's own notices would otherwise appear under every application.
-        is_for_notices = all(pattern.startswith(RESERVED_PREFIX) for pattern in routing.event_types)
-        if routing.source or not is_for_notices:
+        # An endpoint that subscribes only to operational events would otherwise appear under every application.
+        is_operational = all(pattern.startswith(RESERVED_PREFIX) for pattern in routing.event_types)
+        if routing.source or not is_operational:
             # Endpoints that differ only in their names share a key.
             subscription = repr(replace(routing, name=""))
             by_subscription.setdefault(subscription, []).append(endpoint_id)
@@ -112,7 +112,7 @@ def _match(sources: Sequence[SourceRouting], routing_by_id: Mapping[UUID, Endpoi
 
 @query()
 async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
-    """Return all webhook endpoints that have this source, newest first."""
+    """Return all webhook endpoints that are linked to the source, newest first."""
     wanted = {"source": source, "limit": MAX_HANDLERS}
     handlers: list[EndpointShown] = []
     while True:
@@ -125,7 +125,7 @@ async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
 
 @query()
 async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
-    """Return the newest endpoints that have this source."""
+    """Return the newest endpoints that are linked to the source."""
     params = parse_body(EndpointListQuery, {"source": source, "limit": MAX_HANDLERS})
     page = await list_endpoints(ctx.client, params)
     return page.data
