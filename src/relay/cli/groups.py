@@ -47,18 +47,19 @@ class Group(click.Group):
         # Where to import each command that is loaded on demand, as `MODULE` or `MODULE:NAME`.
         self._locations = {name: entry.module for name, entry in self._entries.items()}
         own_group = "" if self.name == ROOT else self.name
-        self._old = {}  # The old spellings in this group.
+        self._old_spellings = {}  # The old commands in this group, by name.
         for spelling, replacement in OLD_SPELLINGS.items():
             group, _, name = spelling.rpartition(" ")
-            if group == own_group and not spelling.startswith("-"):
-                self._old[name] = replacement
+            is_option = spelling.startswith("-")
+            if group == own_group and not is_option:
+                self._old_spellings[name] = replacement
 
     def add_command(self, cmd: click.Command, name: str | None = None) -> None:
         super().add_command(cmd, name)
         self._own_names.append(name or str(cmd.name))
 
     def add_lazy_command(self, name: str, location: str) -> None:
-        """Add a command whose imports would slow down the others. `location` has the form of `Entry.module`."""
+        """Add a command whose imports would slow down the others. `location` is `MODULE` or `MODULE:NAME`."""
         self._locations[name] = location
         self._own_names.append(name)
 
@@ -70,10 +71,11 @@ class Group(click.Group):
         return _with_shared_options(self.commands[name]) if name in self.commands else _load(self._locations[name])
 
     def list_commands(self, ctx: click.Context) -> list[str]:  # noqa: ARG002 - Click's signature
-        return list(dict.fromkeys([*self.current_names, *self._old]))
+        return list(dict.fromkeys([*self.current_names, *self._old_spellings]))
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        if old := self._old.get(cmd_name):
+        if old := self._old_spellings.get(cmd_name):
+            # An old command has its own module only if its arguments or output differ from its replacement's.
             return _load(old.module) if old.module else _find(ctx, old.new)
         return self.current_command(cmd_name) if cmd_name in self.current_names else None
 
@@ -86,9 +88,9 @@ class Group(click.Group):
             guesses = " or ".join(f"`{guess}`" for guess in self._guesses(ctx, args))
             advice = f" Did you mean {guesses}?" if guesses else ""
             raise click.UsageError(f"No such command {args[0]!r}.{advice}", ctx) from None
-        # `deliveries` is both a group and an old command, and `command` is then the old one. It gets every command line
-        # that it accepts. The group gets the others, if they are empty or start with a word that the group knows.
-        if command and name in self._old and name in self.current_names and not _accepts(command, ctx, rest):
+        # `deliveries` names both an old command and a current group, and Click has found the old command. If that
+        # command rejects the arguments, run the group, provided that they are empty or start with one of `group_words`.
+        if command and name in self._old_spellings and name in self.current_names and not _accepts(command, ctx, rest):
             group = self.current_command(name)
             if isinstance(group, Group):
                 group_words = (*group.current_names, *GUESSED_VERBS, *ctx.help_option_names)

@@ -89,7 +89,7 @@ def _sending_stage(receipt: ReceiptShown, times: Mapping[TimelineWhat, float], d
         return Stage("B3", StageStatus.STOPPED, f"{dead} dead", routed)
     if pending := sum(map(is_at_sending_stage, receipt["deliveries"])):
         return Stage("B3", StageStatus.AHEAD, f"{pending} not delivered", routed)
-    if routed is None:
+    if routed is None:  # The event matched no endpoint on arrival, so a resend created its deliveries.
         return Stage("B3", StageStatus.PASSED, "resent", times.get("redriven"))
     if _is_all_withdrawn(receipt):
         return Stage("B3", StageStatus.STOPPED, outcome_text(receipt), times.get("closed"))
@@ -114,9 +114,9 @@ def _final_stage(receipt: ReceiptShown, closed_at_ms: float | None, dead: int) -
         return Stage("B4", StageStatus.STOPPED, f"{dead} dead", None)
     if not receipt["deliveries"]:
         return Stage("B4", StageStatus.AHEAD, "nothing sent", None)
-    canceled = _count_unsent(receipt)
+    expected = receipt["delivery_count"] - _count_unsent(receipt)
     acked = sum(state_of(delivery) == "delivered" for delivery in receipt["deliveries"])
-    return Stage("B4", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count'] - canceled} acked", None)
+    return Stage("B4", StageStatus.AHEAD, f"{acked}/{expected} acked", None)
 
 
 def _count_unsent(receipt: ReceiptShown) -> int:
@@ -124,7 +124,7 @@ def _count_unsent(receipt: ReceiptShown) -> int:
 
 
 def _is_all_withdrawn(receipt: ReceiptShown) -> bool:
-    """Return whether users or newer events canceled every delivery."""
+    """Return whether every delivery was canceled by a user or replaced by a newer event."""
     withdrawn = sum(map(is_withdrawn, receipt["deliveries"]))
     return withdrawn > 0 and withdrawn == receipt["delivery_count"]
 

@@ -132,7 +132,7 @@ def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str,
     if body.get("notification_emails") == ("none",):
         body["notification_emails"] = []
     for name, setting in SETTINGS.items():
-        if name in body and not setting.choices:
+        if name in body and not setting.choices:  # Click has already parsed choices, which include booleans.
             try:
                 body[name] = _parse(setting, body[name])
             except click.BadParameter as error:

@@ -95,7 +95,7 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
     """
     path = endpoint_path(relay, id_or_name)
     endpoint: EndpointShown = relay.call("GET", path)
-    if streams.json or not _may_be_blocked(endpoint, streams):
+    if streams.json or not _should_show_backlog(endpoint, streams):
         show_endpoint(endpoint, streams)
         return
     health: EndpointHealthShown = relay.call("GET", f"{path}/health")
@@ -107,8 +107,8 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
         show_blocked_keys(keys, streams)
 
 
-def _may_be_blocked(endpoint: EndpointShown, streams: Streams) -> bool:
-    """Return whether to show the backlog: for a failing or ordered endpoint, and on a terminal for a stopped one."""
+def _should_show_backlog(endpoint: EndpointShown, streams: Streams) -> bool:
+    """Return True for a failing or ordered endpoint. On a terminal, also return True for a stopped one."""
     if endpoint.get("health") == "failing" or endpoint.get("ordering", "none") != "none":
         return True
     return streams.is_live_terminal and (endpoint["state"] != "active" or bool(endpoint.get("closed_by")))
