@@ -42,7 +42,7 @@ class DispatcherConfig:
     sweep_seconds: float = 15.0
     """How long a delivery may stay unclaimed before its id is published to the broker again."""
     quiet_seconds: float = QUIET_SECONDS
-    """Interval at which an idle recorder reports that it is alive."""
+    """Interval at which the recorder of attempt results reports that it is alive while idle."""
     condense_seconds: float = ROLLUP_INTERVAL_SECONDS
     """Interval between rollups of per-minute statistics into daily rows."""
     broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
@@ -52,6 +52,7 @@ class DispatcherConfig:
     payload_budget_bytes: int = MIN_BUDGET_BYTES
     """Memory for large payloads, unless `max_payload_bytes` requires more."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
+    """The intervals and limits for reading from the broker."""
     maintenance: frozenset[Loop] = frozenset(Loop)
     """The maintenance loops to run."""
 

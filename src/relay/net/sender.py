@@ -182,7 +182,8 @@ class HttpSender(Generic[Token]):
             transfer = self._create_transfer(token, request, now)
         except Exception as exception:  # noqa: BLE001 - one request's bug must not block the others
             self._on_request_error(token, "failed to start a request", exception)
-            self._finish(token, SendResult(error_class=ErrorClass.LOCAL, detail="the request could not be started"))
+            result = SendResult(error_class=ErrorClass.LOCAL, detail="the request could not be started")
+            self._queue_result(token, result)
             return
         if transfer is not None:
             self._guarded(transfer, self._proceed, now)
@@ -191,7 +192,7 @@ class HttpSender(Generic[Token]):
         """Return a transfer for the request. If its URL is not allowed, report that and return None."""
         route = self._routes.find(request)
         if isinstance(route, EgressRejection):
-            self._finish(token, SendResult(error_class=errors.rejection_class(route.reason), detail=route.detail))
+            self._queue_result(token, SendResult(error_class=errors.rejection_class(route.reason), detail=route.detail))
             return None
         transfer = self._free.pop() if self._free else self._make_transfer()
         transfer.begin(token, request, route, now)
@@ -309,12 +310,12 @@ class HttpSender(Generic[Token]):
                 continue  # An unexpected exception has already ended this transfer.
             generation = transfer.generation
             try:
-                self._conclude(transfer, code, text, now)
+                self._end_or_retry(transfer, code, text, now)
             except Exception as exception:  # noqa: BLE001 - one request's bug must not lose the other results
                 self._fail_unexpectedly(transfer, generation, exception)
         self._launch_waiting(now)
 
-    def _conclude(self, transfer: Transfer[Token], code: int, text: str, now: float) -> None:
+    def _end_or_retry(self, transfer: Transfer[Token], code: int, text: str, now: float) -> None:
         """Report or retry a transfer that libcurl has finished. `code` is libcurl's error code, or 0 for success."""
         if code and transfer.failed_on_stale_connection(code):
             self._retry_on_new_connection(transfer, now)
@@ -355,7 +356,7 @@ class HttpSender(Generic[Token]):
         """Report the transfer's result and return the transfer to the pool."""
         result = self._discount_stall(transfer, result)
         del self._live[transfer.curl]
-        self._finish(transfer.token, result)
+        self._queue_result(transfer.token, result)
         try:
             self._deactivate(transfer)
             transfer.clear()
@@ -365,7 +366,10 @@ class HttpSender(Generic[Token]):
             self._free.append(transfer)
 
     def _discount_stall(self, transfer: Transfer[Token], result: SendResult) -> SendResult:
-        """Turn a timeout into a local error if this process stalled during the request."""
+        """Turn a timeout into a local error if this process stalled during the request.
+
+        The error class becomes `CUT_SHORT` if data may have been sent, and `LOCAL` otherwise.
+        """
         if result.error_class not in WALL_CLOCK_TIMEOUTS or result.status_code is not None:
             return result
         if not (transfer.was_stalled or self._is_stalled(self._clock())):
@@ -384,7 +388,7 @@ class HttpSender(Generic[Token]):
 
     # Reporting results.
 
-    def _finish(self, token: Token, result: SendResult) -> None:
+    def _queue_result(self, token: Token, result: SendResult) -> None:
         self._finished.append((token, result))
         if not self._flushing:
             self._flushing = True
@@ -446,7 +450,7 @@ class HttpSender(Generic[Token]):
 
     def _check_progress(self, fd: int, transfer: Transfer[Token], now: float, *, exclusive: bool) -> None:
         """Abort a connected transfer that has been silent for too long or has received far too much data."""
-        self._multi.reregister(fd)
+        self._multi.reregister(fd)  # The poller may have lost the socket's registration.
         if self._abort_if_flooded(fd, transfer, now):
             return
         transferred = progress.bytes_transferred(transfer.curl, fd, self._multi.event_count(fd), exclusive=exclusive)

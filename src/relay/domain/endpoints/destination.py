@@ -59,21 +59,21 @@ class Destination:
     adaptive_limit: int | None = None
     # The concurrency limit while the receiver is failing. It leaves slots for the first attempts of new events.
     failing_limit: int = 1
-    # The value of `failing_limit` for a vendor's events.
+    # Replaces `failing_limit` for a vendor's events.
     vendor_failing_limit: int = 1
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
-    # Release 0.3.0 did not record whether an event came from a vendor. If the endpoint's source is a vendor's, such an
-    # event counts as the vendor's if it arrived in this period.
+    # The period in which only a vendor could use the name in `source`, or None if that is not a vendor's source.
+    # Release 0.3.0 did not mark events as a vendor's, so its events count as the vendor's if they arrived in it.
     unmarked_period: UnmarkedPeriod | None = None
     # With `sign_as_vendor`, the source whose secret signs the requests. It can change without a new revision.
     vendor: SigningSource | None = None
     # Whether the query string of the vendor's request is added to `url`. False for a handler that release 0.4.0
     # created, because that handler may verify or compare its whole URL.
     gets_vendor_query: bool = True
-    # Whether Relay has checked the endpoint's link to its source since an earlier release last edited the endpoint.
-    # Until then, a handler's `secret` may be its own, so Relay does not replace it with the source's.
+    # Whether `store.endpoints.older_links` has checked which source the endpoint belongs to. An edit by release 0.4.0
+    # or earlier makes it False. `secret` may then be the handler's own, so Relay does not replace it with the source's.
     is_link_checked: bool = True
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None
