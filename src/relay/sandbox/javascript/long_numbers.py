@@ -27,7 +27,7 @@ _LONG_EXPONENT = re.compile(rb"0e-?000+(?:[\s,\]}]|$)")
 # A run of 16 or more digits and periods, with its exponent if it has one.
 _LONG_RUN = re.compile(_LONG_NUMBER + rb"0*+(?:e-?0++)?")
 
-# A long integer in JSON text.
+# A long integer in JSON text. The limit of 308 digits keeps it within a double's range.
 _JSON_INTEGER = re.compile(rb"(?<![\d.])[1-9]\d{15,307}+(?!\d)")
 # A large double as JavaScript prints it: up to 21 digits, or with an exponent, as in 1.234567890123456e+21.
 _PRINTED_DOUBLE = re.compile(rb"(?<![\d.])(?:[1-9]\d{15,20}(?!\d)|[1-9]\.\d{14,16}e\+\d{2,3})")
@@ -47,7 +47,7 @@ _NEEDS_LAST_DIGITS = re.compile(rb"[%^~]|<<|>>|(?<!&)&(?!&)|(?<!\|)\|(?!\|)")
 _ROUNDABLE = re.compile(rb"\d[\d.]{15,}+(?:e\+?\d++)?")
 # The word BigInt, or a literal such as 10n.
 _KNOWS_BIGINTS = re.compile(rb"(?i:bigint)|\b(\d[\d_]*|0[xXoObB][\da-fA-F_]+)n\b")
-# The budget for checking matches. Each match costs the size of the script.
+# The limit on a script's size times its number of checked matches. Each check may compile the whole script.
 _MAX_COMPILED_BYTES = 200_000
 # A function that checks syntax. Valid code throws 0 before any of it runs.
 _COMPILES = "((run) => (code) => { try { run('throw 0;' + code); } catch (error) { return error === 0; } })(eval)"
@@ -132,27 +132,24 @@ def _rewrite(code: bytes, pattern: re.Pattern[bytes], template: bytes) -> bytes:
         return code
     compiles = _compiler()
 
-    def valid(candidates: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
+    def keep_valid(candidates: list[re.Match[bytes]]) -> list[re.Match[bytes]]:
         if compiles(_replace(code, candidates, template).decode()):
             return candidates
         if len(candidates) == 1:
             return []
         half = len(candidates) // 2
-        return valid(candidates[:half]) + valid(candidates[half:])
+        return keep_valid(candidates[:half]) + keep_valid(candidates[half:])
 
-    return _replace(code, valid(matches), template)
+    return _replace(code, keep_valid(matches), template)
 
 
 @lru_cache(maxsize=64)
 def _long_literals(code: bytes) -> list[re.Match[bytes]]:
-    return _in_code(code, [match for match in _CODE_INTEGER.finditer(code) if _may_be_identifier(match)])
+    return _in_code(code, [match for match in _CODE_INTEGER.finditer(code) if _may_be_id(match)])
 
 
 def _first_matches(pattern: re.Pattern[bytes], code: bytes) -> list[re.Match[bytes]]:
-    """Return as many matches as `_in_code` can check in a small part of the script's time limit.
-
-    Checking one match may take a compilation of the whole script, so a longer script gets fewer matches.
-    """
+    """Return as many matches as `_in_code` can check in a small part of the script's time limit."""
     # A match directly before a slash is usually part of a URL, so such matches are the first to be left out.
     matches = sorted(pattern.finditer(code), key=lambda match: code.startswith(b"/", match.end()))
     max_matches = _MAX_COMPILED_BYTES // max(len(code), 1)
@@ -196,7 +193,7 @@ def _in_code(code: bytes, candidates: list[re.Match[bytes]]) -> list[re.Match[by
     return find(candidates) if compiles(code.decode()) else []
 
 
-def _may_be_identifier(match: re.Match[bytes]) -> bool:
+def _may_be_id(match: re.Match[bytes]) -> bool:
     """Return whether a long integer may be an ID: it is unsafe, and is not next to `*`, `/` or `%`."""
     before = match.string[max(0, match.start() - 20) : match.start()].rstrip()
     after = match.string[match.end() : match.end() + 20].lstrip()
@@ -252,7 +249,11 @@ def has_rounded_integer(given: bytes, output: bytes) -> bool:
     numbers = (Decimal(text.decode()) for text in only_in_output)
     printed_by_double = {float(number): number for number in numbers if _is_double(number)}
     input_integers = map(int, _JSON_INTEGER.findall(input_text))
-    return any(printed_by_double.get(float(integer), integer) != integer for integer in input_integers)
+    for integer in input_integers:
+        printed = printed_by_double.get(float(integer))
+        if printed is not None and printed != integer:
+            return True
+    return False
 
 
 def has_new_long_integer(given: bytes, output: bytes) -> bool:

@@ -59,7 +59,7 @@ _SKIPPING = _Result(Treatment.NOT_ROUTED, "The disabled endpoint would skip it."
 _TYPE = _Result(Treatment.NOT_ROUTED, "Its type is not among the event types.", "Its type would match.")
 _SOURCE = _Result(Treatment.NOT_ROUTED, "It comes from another source.", "Its source would match.")
 _CHANNELS = _Result(Treatment.NOT_ROUTED, "It is in none of the channels.", "Its channels would match.")
-_UNLABELED = _Result(Treatment.NOT_ROUTED, "It has no channels.", "It would no longer need a channel.")
+_NO_CHANNELS = _Result(Treatment.NOT_ROUTED, "It has no channels.", "It would no longer need a channel.")
 _FILTER = _Result(Treatment.NOT_ROUTED, "It does not match the filter.", "The filter would no longer exclude it.")
 _CANCELED = _Result(Treatment.CANCELED, "The script cancels it.", "The script would no longer cancel it.")
 
@@ -123,16 +123,16 @@ async def try_endpoint(trial: Trial, proposal: Proposal, change: ProposedEndpoin
     events = await _sample(trial, proposal, versions)
     with_payloads = any(version.rule.filter or version.script for version in versions)
     still_failing = 0
-    routed: list[Routed] = []
+    routed: list[Routed] = []  # For `find_unreached`, which reports the types that the new channels would not deliver.
     async for event, content in trial.read(events, with_payloads=with_payloads):
         results = await _compare(ctx, old, new, event, content)
         if results is None:
             tally.skip(event, Skipped.without_payload(event))
             continue
         before, after = results
-        kinds = effects(before.treatment, after.treatment)
-        reasons = {kind: before.reason_if_added if kind == "added" else after.reason for kind in kinds}
-        if after is _UNLABELED and "removed" in kinds:
+        effect_kinds = effects(before.treatment, after.treatment)  # "added", "removed" or "failed".
+        reasons = {kind: before.reason_if_added if kind == "added" else after.reason for kind in effect_kinds}
+        if after is _NO_CHANNELS and "removed" in effect_kinds:
             tally.unlabeled[event.receipt] = event
         tally.record(event, reasons, is_current=before.treatment.is_wanted)
         if before.treatment is Treatment.FAILED and after.treatment is Treatment.FAILED:
@@ -170,20 +170,20 @@ async def _load_version(
     ctx: Context, endpoint: Endpoint | None, config: EndpointConfig, proposal: Proposal
 ) -> _Version:
     script = active_script(config)
-    is_restricted = hides_errors = False
+    has_restricted_author = hides_errors = False
     if endpoint and script:
         hides_errors = portal.hides_script(ctx.customer_access, config) or not await has_control(ctx, endpoint)
         stored = endpoint.config.transformation
         if script.by_customer and stored and stored.script == script:
             # The script is unchanged, so its author is whoever wrote the stored revision.
-            is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision)
+            restrictions_apply = await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision)
         else:
-            is_restricted = ctx.is_restricted  # The caller would be the author.
-        is_restricted = script.by_customer and (is_restricted or config.public_only)
+            restrictions_apply = ctx.is_restricted  # The caller would be the author.
+        has_restricted_author = script.by_customer and (restrictions_apply or config.public_only)
     is_disabled = endpoint is not None and endpoint.state is EndpointState.DISABLED
     is_skipping = is_disabled and config.when_disabled is WhenDisabled.SKIP
     rule = rule_of(ctx.tenant, endpoint.id if endpoint else _NO_ID, config)
-    return _Version(config, rule, is_skipping, script, is_restricted, hides_errors, proposal)
+    return _Version(config, rule, is_skipping, script, has_restricted_author, hides_errors, proposal)
 
 
 async def _compare(
@@ -193,7 +193,7 @@ async def _compare(
     before, after = _route(old, event, content), _route(new, event, content)
     if before is None or after is None:
         return None
-    if content is None:
+    if content is None:  # No script can run without the payload.
         has_script = any(version.script for version in (old, new) if version)
         return None if has_script and after is _SENT else (before, after)
     if old and new and before is after and _runs_alike(old, new, content):
@@ -227,7 +227,7 @@ def _route(version: _Version | None, event: SampledEvent, content: FilterInput |
     if (rule.channels and event.is_erased) or (rule.filter and content is None):
         return None
     if exclusion is ExclusionReason.CHANNELS:
-        return _CHANNELS if event.channels else _UNLABELED
+        return _CHANNELS if event.channels else _NO_CHANNELS
     given.steps_left = MAX_STEPS  # Each filter gets a fresh limit of work.
     if rule.filter is None or rule.accepts(given):
         return _SENT

@@ -53,7 +53,7 @@ class SourceTested(EventAccepted):
 @command()
 async def send_source_test(ctx: Context, source_id: UUID, test: SourceTest) -> SourceTested:
     vendor = await _load(ctx, source_id)
-    vendor.require_control()
+    vendor.require_control()  # Only an admin of the tenant that set the source's secret may act as its vendor.
     options = vendor.options
     headers = {name.lower(): value for name, value in test.headers.items()}
     given = SampleParts(test.type, test.payload.encode() if test.payload else None, headers, test.query.lstrip("?"))

@@ -36,7 +36,10 @@ class BulkResult:
 
 @dataclass(frozen=True, slots=True)
 class BulkLimits:
-    """Limits on one bulk call. `windows` has the row counts of its scans. `fan_out` limits its new deliveries."""
+    """Limits on one bulk call.
+
+    The call scans for dead letters in batches, whose sizes are in `windows`. `fan_out` limits its new deliveries.
+    """
 
     windows: tuple[int, ...] = PICK_WINDOWS
     fan_out: int = MAX_FAN_OUT

@@ -79,7 +79,8 @@ class SkippedEndpoint(NamedTuple):
     Attributes:
         state: Its current state.
         disabled_at: The start of the period in which the event skipped it, if Relay still has that period.
-        is_subscribed: Whether the event also matches its current subscription, apart from a payload version.
+        is_subscribed: Whether the event also matches its current subscription. Channels are ignored if they are payload
+            versions.
         is_recoverable: Whether Relay had disabled it, and no user has it paused or disabled now.
     """
 
@@ -103,7 +104,10 @@ class Evidence:
 async def read_delivery_evidence(
     connection: Connection, tenant: str, awaited: Mapping[UUID, UUID | None], not_before: datetime
 ) -> dict[UUID, DeliveryEvidence]:
-    """Return the facts about deliveries. `awaited` maps each one to the delivery that it waits for, if any."""
+    """Return the facts about the deliveries in `awaited`.
+
+    `awaited` maps each one to the delivery that it waits for, if any. Attempts before `not_before` are not read.
+    """
     if not awaited:
         return {}
     rows = await on(connection).fetch(
@@ -154,7 +158,7 @@ async def _match_skipped(
         for prefix in (_PAST, _CURRENT):
             types, *conditions = (row[prefix + column] for column in ("event_types", "filter", "channels", "source"))
             if set(patterns).isdisjoint(types):
-                break
+                break  # The event's type does not match. Without a past rule, the current one is not needed.
             rules[index, prefix] = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), *conditions)
     verdicts = await apply_rules(list(rules.values()), event)
     accepted = set(compress(rules, verdicts))  # The keys of the rules that match the event.

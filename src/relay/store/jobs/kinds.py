@@ -84,6 +84,7 @@ RECOVERIES = JobKind(
     Loop.REPLAYER,
     "recoveries",
     index="recoveries_running",
+    # `offset 0` makes the planner look up each recovery's tasks by key, instead of joining the tables.
     history=JobTable(
         "recoveries_of_tenant", prunable="not exists (select from recovery_tasks t where t.recovery_id = j.id offset 0)"
     ),
