@@ -182,7 +182,10 @@ def _send_heartbeats(loop: asyncio.AbstractEventLoop, control_socket: ControlSoc
 def _on_parent_exit(
     loop: asyncio.AbstractEventLoop, shutdown: Shutdown, timeouts: ShutdownTimeouts, log_writer: LogHandler
 ) -> None:
-    """Stop the worker after its parent process has exited, and force an exit if the stop timeout passes."""
+    """Stop the worker after its parent process has exited, and force an exit if the stop timeout passes.
+
+    This runs in the control socket's thread, so its sleep does not block the event loop.
+    """
     with contextlib.suppress(RuntimeError):  # The loop is already closed.
         loop.call_soon_threadsafe(shutdown.stop_as_orphan)
     time.sleep(timeouts.stop)

@@ -63,7 +63,7 @@ class Message:
             if fits(larger := kept | {name: self.attributes[name]}):
                 kept = larger
             elif name == "Relay-Query":
-                kept |= [QUERY_OMITTED]  # This attribute tells the receiver that the query is missing.
+                kept |= [QUERY_OMITTED]  # This (name, value) pair tells the receiver that the query is missing.
         # Restore the original order, which services show.
         return {name: kept[name] for name in (*self.attributes, *kept) if name in kept}
 
@@ -83,9 +83,10 @@ class MessageDestination:
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Message:
         headers = http.build(claimed, self.as_http, timestamp=timestamp, entropy=entropy).headers
-        own = _ATTRIBUTES | SIGNATURE_HEADERS[self.as_http.signer.profile]
-        attributes = {name: value for name, value in headers if name.lower() in own}
-        from_vendor = {name: value for name, value in vendor_headers(claimed.forwarded).items() if name not in own}
+        relay_names = _ATTRIBUTES | SIGNATURE_HEADERS[self.as_http.signer.profile]
+        attributes = {name: value for name, value in headers if name.lower() in relay_names}
+        forwarded = vendor_headers(claimed.forwarded)
+        from_vendor = {name: value for name, value in forwarded.items() if name not in relay_names}
         delivery_id = attributes["Relay-Delivery-Id"]
         return Message(
             body=claimed.payload,

@@ -32,6 +32,7 @@ from relay.store.queue.outcomes import RecordResult
 def report_attempts(
     batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, *, now: float, seconds: float
 ) -> None:
+    """Report the batch's attempts, lost leases and closed receipts. Recording the batch took `seconds`."""
     emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
     if recorded.lost:
         _report_lost_leases(batch, recorded, emit)

@@ -86,6 +86,7 @@ def without_refusal(outcome: PendingOutcome) -> PendingOutcome:
 
 
 def blocks_endpoint(outcome: PendingOutcome) -> bool:
+    """Return whether the outcome asks to disable the endpoint, or to suspend sending to it for a time."""
     feedback = outcome.decision.endpoint_feedback
     return feedback is not None and (feedback.disable or feedback.hold_seconds > 0)
 

@@ -59,7 +59,7 @@ class ClaimRotation:
         self.turns = ClaimTurns(in_flight)
         # This dictionary serves as an ordered set.
         self._unidentified: dict[UUID, None] = {}
-        # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
+        # An endpoint is "full" at its concurrency limit. This maps each one to its deliveries in flight at that limit.
         self._full: dict[UUID, int] = {}
         # A heap of (time, endpoint). An entry is outdated unless `_scheduled` has the same time for the endpoint.
         self._timers: list[tuple[float, UUID]] = []
@@ -160,10 +160,10 @@ class ClaimRotation:
         means that another dispatcher had locked an endpoint.
         """
         for endpoint, (seconds, claimed, blocked_by, awaits_tokens) in remainders.items():
-            # An endpoint is "full" at its concurrency limit. This process overrules the claim's report in two cases. A
-            # failing endpoint can have free slots for first attempts. An endpoint with "credit" may exceed its limit.
             is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY
             if is_full and claimed:
+                # The endpoint can still take more if it is failing and has slots left for first attempts, or if it has
+                # "credit", which lets a burst exceed its adaptive concurrency limit.
                 is_full = not self._queues.free_failing_slots(endpoint) and not self._queues.credit(endpoint, now)
             in_flight = busy.get(endpoint, 0) + claimed
             if awaits_tokens:
