@@ -90,7 +90,7 @@ class Problem:
     kept: int = 0
     # When the first kept request or event expires.
     expires_at: datetime | None = None
-    # Whether earlier ones have already expired.
+    # Whether earlier requests or events have already expired.
     has_losses: bool = False
     # For dead letters: the start of the already reported outage that caused the latest one, if any.
     outage_since: datetime | None = None
@@ -192,7 +192,7 @@ class Memory:
 
 
 class Item(NamedTuple):
-    """One problem in a notice. `previous` is the report that it follows up, if the problem had not ended."""
+    """One problem in a notice. `previous` is the report that it follows up, or None for a new or returned problem."""
 
     kind: Kind
     finding: Finding
@@ -224,18 +224,21 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
         # A problem that needs confirmation is only as old as the first check that found it.
         age = timedelta() if problem is None else now - suspected.get(finding.key, problem.since)
         is_due = problem is not None and age >= problem.delay
+        # First decide whether to report the problem's end.
         if previous is not None:
             previous = previous.counting_losses(problem, now)
             is_over = finding.is_over or (problem is None and previous.lost > 0)
             over_since = _over_since(previous, now, is_due=is_due, is_over=is_over)
             previous = replace(previous, over_since=over_since)
             reports[finding.key] = previous
-            if may_end and is_over and over_since and now >= over_since + previous.settle_time:
+            has_stayed_away = over_since is not None and now >= over_since + previous.settle_time
+            if may_end and is_over and has_stayed_away:
                 ending = replace(previous, sent_at=now, ended_at=now)
                 due.append(Item(previous.end_kind(finding), finding, ending, previous))
-        # The notice of its end never arrived, so send it again.
         elif finding.is_over and (ended := reports.get(finding.key)) and ended.needs_reminder(now):
+            # The notice of its end never arrived, so send it again.
             due.append(Item(ended.end_kind(finding), finding, replace(ended, sent_at=now), ended))
+        # Then decide whether to report the problem itself, for the first time or again.
         if problem and not problem.is_on_hold and (previous is None or _needs_repeating(problem, previous, now)):
             item = Item(problem.kind, finding, _new_report(problem, reports.get(finding.key), now), previous)
             if is_due:

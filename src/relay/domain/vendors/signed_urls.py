@@ -13,6 +13,7 @@ from urllib.parse import quote, unquote, unquote_to_bytes
 
 MAX_RESPELLED_QUERY_BYTES = 2_048
 
+# Matches the start of "https://example.com:8443/path", and captures the scheme, the host and any port.
 _ORIGIN = re.compile(r"(https?)://([^/]*?)(:\d+)?(?=/)")
 # The characters that three kinds of encoder leave unescaped, from the most lenient to the strictest. `&` and `%` are
 # never among them, because unescaping those would change the parameters.

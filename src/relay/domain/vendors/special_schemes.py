@@ -146,8 +146,9 @@ class Ecdsa(Scheme):
             signature = b64decode(request.header(self.header), validate=True)
         except ValueError:
             return Rejection.SIGNATURE_MALFORMED
-        verifies = load_public_key(secret)
-        return None if verifies and verifies(signature, timestamp + request.body) else Rejection.SIGNATURE_MISMATCH
+        check_signature = load_public_key(secret)
+        is_authentic = check_signature and check_signature(signature, timestamp + request.body)
+        return None if is_authentic else Rejection.SIGNATURE_MISMATCH
 
     @property
     def signed_headers(self) -> tuple[str, ...]:

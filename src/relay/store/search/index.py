@@ -159,7 +159,7 @@ async def likely_ranges(
     longest = sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]
     # A block stores its words' hashes in buckets. Only the buckets of these words are read.
     buckets, hashes = zip(*map(hash_word, longest), strict=True)
-    key = owner_key(owner[-1]) if owner else None
+    key = owner_key(owner[-1]) if owner else None  # The tenant if there is one, or else the organization.
     is_tenant = len(owner) > 1
     blocks = await on(connection).fetch("read_search_buckets", *within, buckets, key, is_tenant, max_blocks, max_bytes)
     floor = within.first

@@ -299,6 +299,6 @@ async def _check_certificate_subject(connection: Connection, subject: str | None
     """Require an operator to set a subject if the installation is shared, which means that it has several tenants."""
     if subject is not None and not is_operator and await on(connection).fetch_value("is_shared"):
         raise OperatorRequired
-    if subject is not None and not current_shared():
+    if subject is not None and not current_shared():  # `relay apply` itself runs in a shared transaction.
         # `relay apply` may be claiming the same subject. Waiting for it would block all other credential changes.
         await set_lock_timeout(connection)
