@@ -2,7 +2,8 @@
 
 `hmac` is the endpoint's field of that name, and `scheme` is its parsed form. `scheme.signed_text` is a template such as
 `{timestamp}.{body}`. The signature header can be a list, such as `t=1700000000,v1=abc`, where `t=` is the
-`timestamp_prefix` and `v1=` is the `prefix`.
+`timestamp_prefix` and `v1=` is the `prefix`. The `joiner` stands between the items, unless the scheme has a
+`separator`.
 """
 
 from __future__ import annotations
@@ -66,7 +67,10 @@ def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
 
 
 def python_code(hmac: Mapping[str, Any], secret: str) -> str:
-    """Return the source code of a Python module whose `verify` function checks a request's signature."""
+    """Return the source code of a Python module whose `verify` function checks a request's signature.
+
+    The generated code compares only the end of each item in the signature header, which skips any prefix.
+    """
     scheme = parse_format(hmac)
 
     def header_code(name: str) -> str:
@@ -74,11 +78,12 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
 
     def part_code(text: str) -> str:
         if text.startswith(HEADER_PLACEHOLDER):
-            return f'{header_code(text[len(HEADER_PLACEHOLDER) : -1])}.encode("latin-1")'
+            return f'{header_code(_header_name(text))}.encode("latin-1")'
         placeholders = {"{body}": "body", "{timestamp}": "stamp.encode()", "{url}": "url.encode()"}
         return placeholders.get(text, f"b{json.dumps(text)}")
 
-    signature_header, result = header_code(scheme.header), "is_signed"
+    signature_header = header_code(scheme.header)
+    condition = "is_signed"
     if scheme.timestamp_prefix:
         signature_header += f".removeprefix({json.dumps(scheme.timestamp_prefix)})"
     items = f"{signature_header}.split({_quoted_joiner(scheme)})" if _is_list(scheme) else f"[{signature_header}]"
@@ -87,14 +92,14 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
         stamp = "items[0]" if scheme.timestamp_prefix else header_code(scheme.timestamp_header or "")
         lines.append(f"stamp = {stamp}")
         signed_at = _PYTHON_SECONDS[_time_format(hmac)]
-        result += f" and abs(time.time() - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
+        condition += f" and abs(time.time() - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
     in_hex = "digest.hex().upper().encode()" if scheme.is_uppercase else "digest.hex().encode()"
     lines += [
         f"message = {' + '.join(map(part_code, _parts(scheme)))}",
         f'digest = hmac.digest({_PYTHON_KEY[_key_encoding(hmac)]}, message, "{scheme.algorithm}")',
         f"expected = {in_hex if scheme.encoding == 'hex' else 'base64.b64encode(digest)'}",
         "is_signed = any(hmac.compare_digest(expected, each.encode()[-len(expected):]) for each in items)",
-        f"return {result}",
+        f"return {condition}",
     ]
     body = "".join(f"    {line}\n" for line in lines)
     modules = ", ".join(name for name in ("base64", "datetime", "hmac", "time") if f"{name}." in body)
@@ -112,10 +117,11 @@ def node_code(hmac: Mapping[str, Any], secret: str) -> str:
 
     def part_code(text: str) -> str:
         if text.startswith(HEADER_PLACEHOLDER):
-            return f'{header_code(text[len(HEADER_PLACEHOLDER) : -1])}, "latin1"'
+            return f'{header_code(_header_name(text))}, "latin1"'
         return {"{body}": "body", "{timestamp}": "stamp", "{url}": "url"}.get(text, json.dumps(text))
 
-    signature_header, result = f"({header_code(scheme.header)})", "isSigned"
+    signature_header = f"({header_code(scheme.header)})"
+    condition = "isSigned"
     if scheme.timestamp_prefix:
         signature_header += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")'
     items = f"{signature_header}.split({_quoted_joiner(scheme)})" if _is_list(scheme) else f"[{signature_header}]"
@@ -124,7 +130,7 @@ def node_code(hmac: Mapping[str, Any], secret: str) -> str:
         stamp = "items[0]" if scheme.timestamp_prefix else header_code(scheme.timestamp_header or "")
         lines.append(f"const stamp = {stamp};")
         signed_at = _NODE_SECONDS[_time_format(hmac)]
-        result += f" && Math.abs(Date.now() / 1000 - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
+        condition += f" && Math.abs(Date.now() / 1000 - {signed_at}) <= {scheme.tolerance_seconds:.0f}"
     case = ".toUpperCase()" if scheme.is_uppercase else ""
     updates = "".join(f".update({part_code(text)})" for text in _parts(scheme))
     lines += [
@@ -132,7 +138,7 @@ def node_code(hmac: Mapping[str, Any], secret: str) -> str:
         f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"){case});',
         "const given = items.map((each) => Buffer.from(each.slice(-expected.length)));",
         "const isSigned = given.some((each) => each.length === expected.length && timingSafeEqual(each, expected));",
-        f"return {result};",
+        f"return {condition};",
     ]
     body = "".join(f"  {line}\n" for line in lines)
     preamble = (
@@ -166,6 +172,10 @@ def _quoted_joiner(scheme: Hmac) -> str:
 def _parts(scheme: Hmac) -> list[str]:
     """Split the signed text into its placeholders and the literal text between them."""
     return [part for part in PLACEHOLDER.split(scheme.signed_text) if part]
+
+
+def _header_name(placeholder: str) -> str:
+    return placeholder[len(HEADER_PLACEHOLDER) : -1]  # The last character is the closing brace.
 
 
 def _parameters(scheme: Hmac) -> str:

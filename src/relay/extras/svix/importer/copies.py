@@ -7,8 +7,8 @@ An original is an item in Svix, and its copy is the item in Relay with the same 
 for each imported copy, with facts such as when an import last wrote it. A later change is a user's edit. An edited copy
 is protected: the import replaces it only with `--overwrite`.
 
-Relay serves the records, and the import's own writes, below `/import`. A request with the query parameter `own` counts
-as the import's write, not as an edit.
+The import reads records and changes copies through API paths that start with `/import`. If a request sets the query
+parameter `own`, Relay counts it as the import's write, not as an edit.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ class Copies:
                 self._taken_uids.add(copy["uid"])
 
     def mark_leftovers(self, keys: Collection[str]) -> None:
-        """Record which endpoints were deleted in Svix. While disabled, they do not count toward the limit."""
+        """Record which endpoints were deleted in Svix. The caller disables them, so `limit` does not count them."""
         self._leftovers = keys
         for key in self.records:
             self.record(key, {"leftover": True if key in keys else None})

@@ -17,7 +17,7 @@ from relay.extras.testkit.modes import HeaderLines, InvalidOption, PlainResponse
 MAX_MESSAGES = 10_000
 MAX_STORED_BODY_BYTES = 16 * 1024
 MAX_CHATS = 10_000
-MAX_TIMES = 1_000_000
+MAX_TIMES = 1_000_000  # The highest value of the options `times` and `limit`.
 MAX_WAIT_SECONDS = 86_400.0
 
 JSON: HeaderLines = ((b"content-type", b"application/json"),)
@@ -99,7 +99,7 @@ class FakeChatService:
         return [message for message in self._messages if message.to == chat_id]
 
     def store(self, message: Message, body: bytes) -> int:
-        """Store a message and return its number."""
+        """Store a message, and return how many messages are now stored."""
         self._messages.append(replace(message, body=body[:MAX_STORED_BODY_BYTES].decode(errors="replace")))
         return len(self._messages)
 
@@ -162,7 +162,7 @@ class FakeChatService:
 def control(
     service: FakeChatService, method: str, chat_id: str | None, options: Mapping[str, str]
 ) -> PlainResponse | None:
-    """Handle a control request, or return None for an unsupported method. May raise `InvalidOption`."""
+    """List messages, configure a chat or reset it. Return None for an unsupported method. May raise `InvalidOption`."""
     if method == "GET":
         return json_response(200, {"data": [asdict(message) for message in service.messages(chat_id)]})
     if method == "POST":

@@ -32,7 +32,7 @@ from relay.services.receipts.requests import mask_destination, shown_headers
 from relay.services.receipts.service import get_payload
 from relay.store.journal.matching import StoredEvents
 from relay.transports.http.redaction import private_headers
-from relay.transports.message import Message
+from relay.transports.message import Message as QueueMessage
 from relay.transports.redaction import Redactor, find_credentials, with_encodings
 from relay.transports.registry import prepare
 from relay.transports.transformed import TransformedDestination, message_redactor, script_input, with_chat_message
@@ -90,6 +90,7 @@ async def run_script(
     """Run a script with a dispatcher's limits and checks. The result is not masked.
 
     With `has_restricted_author`, a restricted customer wrote the script, so it can choose only a public URL.
+    `with_warnings` collects all warnings, including those that a dispatcher skips.
     """
     given = script_input(config, claimed, max_json_values())
     limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
@@ -133,14 +134,13 @@ async def preview_request(
     )
     if given.is_http:
         url = redact(output.url)
-    elif not isinstance(request, Message) and output.message:
-        # A `Message` goes to a queue or bucket. `output.message` is a chat message that the script built.
+    elif not isinstance(request, QueueMessage) and output.message:  # The script built a chat message.
         url = request.display_url
     else:
         url = prepared.display_url
     body_redactor = _body_redactor(script, given)
     return RequestPreview(
-        method=PUBLISH if isinstance(request, Message) else output.method,
+        method=PUBLISH if isinstance(request, QueueMessage) else output.method,
         url=mask_tokens(url) if code_has_secret(script.code) else url,
         headers=shown_headers(request),
         body=body_redactor.redact_text(request.body.decode(output.charset, "replace")),

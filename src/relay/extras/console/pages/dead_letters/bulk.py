@@ -168,6 +168,7 @@ async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, err
         is_redrive=kind is _REDRIVE,
         listing=listing,
         errors=all_errors,
+        # The groups' counts ignore every filter except these two.
         is_by_group=listing.given.keys() <= {"consumer", "reason"},
         running=[job_url(job.id) for job in await running_bulk_jobs(visit.client)],
         back=listing.url(),
