@@ -66,7 +66,7 @@ from relay.wording.retries import describe_retries
 
 _SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enabled": True}}
 """The defaults of the fields inside `transformation`."""
-_NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
+_OMITTED_IF_NULL = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
 """The fields in which a file's null means the same as omitting the field. A request to change them rejects null."""
 
 
@@ -207,12 +207,12 @@ async def _plan_creation(
     links.check_link(plan, fields, None, config)
     links.check_conflicts(plan, fields, None, config)
     links.check_secret(plan, fields, config, secret)
-    shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
+    receiver_needs_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
     if config.source and config.sign_as_vendor:
         vendor = plan.vendors.get(config.source)
         if vendor and vendor.secret is None and follows_secret(config, vendor):
             plan.warnings.append(f"{config.name} gets the secret of the source {vendor.name} once that secret is set.")
-    elif secret is None and shares_secret:
+    elif secret is None and receiver_needs_secret:
         command = "secret" if ctx.is_organization else "rotate-secret"
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
     shown = export_endpoint(config) | MASKED_SECRET
@@ -246,7 +246,7 @@ async def _plan_change(
     old, secret_text = endpoint.config, fields.pop("secret", None)
     if fields.pop("transport", old.transport) != old.transport:
         raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
-    nulls = {name for name in _NULL_IF_OMITTED if fields.get(name) is None}
+    nulls = {name for name in _OMITTED_IF_NULL if fields.get(name) is None}
     fields = {name: value for name, value in fields.items() if name not in nulls}
     fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
     requested = parse_body(EndpointChange, fields)
@@ -268,7 +268,7 @@ async def _plan_change(
     # A change of signature format can rotate the secret in the same step. Any other rotation is a separate step.
     format_rotation = None
     # An export masks credentials, so compare the real values too.
-    changed = [name for name in fields if name in changed_in_export or _value(old, name) != _value(new, name)]
+    changed = [name for name in fields if name in changed_in_export or _differs(old, new, name)]
     if changed:
         if {"signature", "hmac"}.intersection(changed) and DRIVERS[old.transport].signs:
             format_rotation = await _rotation_for_format(ctx, plan, endpoint, new, new_secret, overlap)
@@ -323,7 +323,7 @@ def _warn_of_fixed_limit(ctx: Context, plan: Plan, old: EndpointConfig, new: End
 
 
 def _change_request(fields: Fields, changed: list[str]) -> EndpointChange:
-    """Return a request with the changed fields, and those that the write would otherwise replace."""
+    """Return a request with the changed fields. Add unchanged ones that the change would overwrite if omitted."""
     sent = {*changed, *links.LINK_FIELDS}
     if "adaptive_concurrency" in changed:
         sent.add("max_in_flight")
@@ -363,8 +363,9 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
 def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, entry: Fields) -> Fields:
     """Return the fields to apply to an existing endpoint.
 
-    An omitted field that differs from its default is reported, or with `reset_omitted` it is reset. The result also has
-    the fields that change along with the endpoint's source, and a handler's rules.
+    If the entry omits a field whose stored value is not the default, the plan reports that field. With `reset_omitted`,
+    the field is reset instead. The result also has the fields that change along with the endpoint's source, and a
+    handler's rules.
     """
     old, source = endpoint.config, entry.get("source", endpoint.config.source)
     has_vendor_source = isinstance(source, str) and source in plan.vendors
@@ -373,13 +374,15 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
 
     # An omitted field that is not in `defaults` is neither reported nor reset.
     defaults = default_fields(ctx, tenant, old, entry, has_vendor_source)
-    if endpoint.public_key:
+    if endpoint.public_key:  # It signs with an Ed25519 key.
         defaults.pop("hmac", None)
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
-        current["max_in_flight"] = defaults["max_in_flight"]  # Changing `adaptive_concurrency` updates it.
+        # A default `max_in_flight` follows `adaptive_concurrency`, so it needs no report or reset.
+        current["max_in_flight"] = defaults["max_in_flight"]
     if entry.get("source") is None:
         defaults = {name: value for name, value in defaults.items() if name not in links.LINK_FIELDS}
 
+    # A change merges some objects instead of replacing them, so the fields inside those need defaults too.
     nested_defaults = dict(_SCRIPT_DEFAULTS)
     rules: Fields = {}
     if has_vendor_source and DRIVERS[old.transport].is_webhook:
@@ -394,8 +397,10 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     return changed_by_source | resolved | rules
 
 
-def _value(config: EndpointConfig, field: str) -> object:
-    return config.credentials.get(field) if field in CREDENTIALS else getattr(config, field)
+def _differs(old: EndpointConfig, new: EndpointConfig, field: str) -> bool:
+    if field in CREDENTIALS:
+        return old.credentials.get(field) != new.credentials.get(field)
+    return bool(getattr(old, field) != getattr(new, field))
 
 
 def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -> list[FieldDiff]:

@@ -4,7 +4,7 @@ A `Reader` is the recipient of a notice. An `Item` is one problem in a notice. I
 problem has ended. Its `report` says when the problem began (`since`) and when it was reported (`sent_at`).
 
 A "producer" is an API key or application source that sends events. A failure is "widespread" if many of an
-organization's customers fail at once.
+organization's customers fail at once. `by_customer=True` quotes a name as untrusted text.
 """
 
 from __future__ import annotations
@@ -52,8 +52,8 @@ def write_test(reader: Reader, delay: timedelta) -> Notice:
 
 
 def with_duration(notice: Notice, items: Sequence[Item]) -> Notice:
-    """Add to a reminder's headline how long its problems have lasted, so that it does not look like a new one."""
-    days = []
+    """Add the age of a reminder's newest problem to its headline, so that it does not look like a first notice."""
+    days = []  # The age of each problem. It is 0 unless the problem was already reported in the same way.
     for item in items:
         is_reminder = item.previous is not None and item.previous.kind is item.kind
         days.append((item.report.sent_at - item.report.since).days if is_reminder and item.report.since else 0)
@@ -107,11 +107,11 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
     facts = [_describe_producer(reader, producer) for producer in listed]
     if omitted := len(producers) - len(listed):
         facts.append(f"And {omitted:,} more.")
-    advice = dict.fromkeys(_PRODUCER_ADVICE[producer.cause] for producer in listed)
+    distinct_advice = dict.fromkeys(_PRODUCER_ADVICE[producer.cause] for producer in listed)
     url = reader.link("")
     if len(producers) == 1 and listed[0].cause is ProducerError.NO_CHANNELS:
         url = reader.link("events", source=listed[0].name, state="not_sent")
-    return reader.notice(item.kind, "A producer's events keep failing", *facts, *advice, url=url)
+    return reader.notice(item.kind, "A producer's events keep failing", *facts, *distinct_advice, url=url)
 
 
 def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
@@ -171,6 +171,7 @@ def recovery_start(failure: WidespreadFailure) -> datetime:
 def write_widespread(
     reader: Reader, stage: Stage, failure: WidespreadFailure, current: CustomerActivity, undelivered: int
 ) -> Notice:
+    """Write the notice that a widespread failure has started, continues or has ended. `undelivered` counts events."""
     facts = [f"Detected: {minute(failure.since)}", f"At the peak: {_describe_customers(failure.peak)}"]
     if not current.is_widespread:
         facts += [f"Widespread until: {minute(failure.until)}", f"Now: {_describe_customers(current)}"]

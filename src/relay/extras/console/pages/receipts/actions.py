@@ -308,7 +308,7 @@ async def confirm_cancel(visit: PageVisit) -> Response:
 
 
 async def cancel(visit: PageVisit) -> Response:
-    # A repeated request can return a result that 0.5.0 stored, which lacks fields of today's model.
+    # Read the raw JSON, because a repeated request can return a result that 0.5.0 stored, which lacks newer fields.
     result = json.loads((await cancel_delivery(visit.client, *_chosen_delivery(visit))).body)
     return visit.redirect_with_flash(_return_url(visit, result["receipt_id"]), "delivery_canceled")
 
@@ -369,7 +369,7 @@ def _return_url(visit: PageVisit, receipt_id: str) -> str:
     back = visit.form.text(BACK) or visit.query(BACK)
     if not back:
         return event_url(receipt_id)
-    # The event may be a customer's while the list is the organization's, whose URL names no tenant.
+    # An organization's list can lead to a customer's event. That list's URL names no tenant, so add `tenant=*` to it.
     return tenant_url(safe_redirect(back), ALL_TENANTS if visit.selected_tenant else None)
 
 

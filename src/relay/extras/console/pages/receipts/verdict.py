@@ -23,7 +23,7 @@ from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, Rec
 from relay.wording.repairs import SkipRemedy
 from relay.wording.stages import has_no_endpoint, is_dead, is_withdrawn
 
-_NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
+_NEEDS_INTERVENTION = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
 _DELAYED = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)
 
 _PLAIN_CAUSES = {
@@ -97,7 +97,7 @@ def verdict(snapshot: ReceiptSnapshot) -> Verdict:
     delivery = selected if selected and selected.id in snapshot.explanations else urgent
     explanation = snapshot.explanations[delivery.id]
     code = explanation.code
-    if code in _NEEDS_AN_OPERATOR:
+    if code in _NEEDS_INTERVENTION:
         tone = "bad"
     elif code in _DELAYED:
         tone = "warn"
@@ -140,18 +140,20 @@ def _about_event(snapshot: ReceiptSnapshot) -> Verdict:
     """
     diagnosis, deliveries = snapshot.receipt.diagnosis, snapshot.receipt.deliveries
     first_sentence, _, rest = escape_controls(diagnosis.text).partition(". ")
-    headline, _, cause = first_sentence.removesuffix(".").partition(": ")
+    first_sentence = first_sentence.removesuffix(".")
     if len(deliveries) == 1 and diagnosis.code in (Code.DELIVERED, Code.CANCELED, Code.SUPERSEDED):
         # Replace the endpoint's name with its label.
         to_endpoint = f" to {escape_controls(deliveries[0].consumer)}"
-        before, _, after = first_sentence.removesuffix(".").partition(to_endpoint)
+        before, _, after = first_sentence.partition(to_endpoint)
         suffix, _, cause = after.partition(": ")
         headline = f"{before} to {snapshot.label(deliveries[0])}{suffix}"
+    else:
+        headline, _, cause = first_sentence.partition(": ")
     is_partial = diagnosis.code is Code.DELIVERED and snapshot.receipt.outcome == "closed_incomplete"
     status = wording.PARTLY_CANCELED if is_partial else _EVENT_STATES[diagnosis.code]
     if not cause:
-        return Verdict(diagnosis.code, status, status.tone, headline, rest)
-    return Verdict(diagnosis.code, status, status.tone, headline, _sentence(cause), next_step=rest)
+        return Verdict(diagnosis.code, status, status.tone, headline, why=rest)
+    return Verdict(diagnosis.code, status, status.tone, headline, why=_sentence(cause), next_step=rest)
 
 
 def _sentence(clause: str) -> str:
@@ -227,7 +229,8 @@ def _remedies(snapshot: ReceiptSnapshot, subject: DeliveryShown | None, url: str
     elif subject and subject.waiting_for_event:
         yield Action("View the earlier event", f"/console/receipts/{subject.waiting_for_event.receipt_id}")
     targets = list(filter(can_redrive, receipt.deliveries))
-    if not receipt.erased_at and (targets or not receipt.deliveries):
+    matched_no_endpoint = not receipt.deliveries
+    if not receipt.erased_at and (targets or matched_no_endpoint):
         label = f"Resend to {len(targets):,} endpoints" if len(targets) > 1 else "Resend"
         is_immediate = receipt.state == "open" and not receipt.no_customer and all(map(_is_safe_to_resend, targets))
         yield Action(label, f"{url}/redrive", Scope.SUPPORT, is_immediate=is_immediate)
