@@ -108,6 +108,7 @@ class Dispatcher:
             emit=emit,
             quiet_seconds=config.quiet_seconds,
             on_recorded=self._on_recorded,
+            # The next delivery of an ordering key waits until the previous one's success is recorded.
             is_awaited=lambda: self._sequencer.is_used,
         )
         self._executor = Executor(
@@ -222,7 +223,7 @@ class Dispatcher:
             recorder=self._recorder,
             wakeup=self._claimer_wakeup,
             scan_requests=self._scan_requests,
-            on_empty_turn=self._sequencer.notify,
+            on_empty_turn=self._sequencer.notify,  # Called when a claim gets nothing from one of its endpoints.
             config=self._config.claim,
             runtime=self._runtime,
             emit=self._emit,
@@ -261,8 +262,9 @@ class Dispatcher:
     def _notify_sequencer(self, *, is_scan: bool = False) -> None:
         """Wake the sequencer if it may have work.
 
-        `is_used` is false until the sequencer has seen an ordered endpoint. Until then, the claimer normally wakes it,
-        when an announced endpoint has nothing due. No such claim runs after a scan request or with a broker.
+        Once the sequencer has seen an ordered endpoint (`is_used`), always wake it. Before that, the claimer wakes it
+        when an announced endpoint has nothing due. A scan request announces no endpoint, and a broker in use bypasses
+        the announcements, so wake the sequencer here in those cases too.
         """
         if self._sequencer.is_used or is_scan or self._broker_loops is not None:
             self._sequencer.notify()
@@ -280,8 +282,8 @@ class Dispatcher:
     def _notify_due(self, endpoints: Sequence[UUID]) -> None:
         """Pass endpoints with due deliveries to the claimer. Without any endpoints, request a scan.
 
-        Request a scan while the broker is in use too. Endpoints would pile up in the claimer and delay its fallback
-        poll.
+        While the broker is in use, always request a scan instead. Otherwise, endpoints would pile up in the claimer and
+        delay its fallback poll.
         """
         if endpoints and not self._broker_mode.is_active:
             self._claimer.notify_due(endpoints)

@@ -97,18 +97,18 @@ def receipts_since(
     *,
     limit: int = MAX_STORED_EVENTS,
 ) -> list[str]:
-    """List the matching receipt IDs from a time up to the journal number `last`, in journal order."""
-    numbers: dict[str, int] = {}  # Journal numbers, by receipt ID.
+    """List the matching receipt IDs from the time `since` up to the journal position `last`, in journal order."""
+    positions: dict[str, int] = {}  # By receipt ID.
     for pattern, source in product(types, sources or [""]):
         query = {"since": since, "type": pattern, "source": source or None, "deliveries": "0"}
         receipts: Iterator[ReceiptShown] = relay.pages("/v1/receipts", query)
         for receipt in receipts:
-            number = JournalPosition.parse(receipt["journal_pos"]).number
-            if number <= last and subscribes(types, receipt["type"], receipt["source"]):
-                numbers[receipt["receipt_id"]] = number
-            if len(numbers) > limit:
+            position = JournalPosition.parse(receipt["journal_pos"]).number
+            if position <= last and subscribes(types, receipt["type"], receipt["source"]):
+                positions[receipt["receipt_id"]] = position
+            if len(positions) > limit:
                 raise CommandFailed(f"More than {limit:,} stored events match. Use a later --since, or --type.")
-    return sorted(numbers, key=numbers.__getitem__)
+    return sorted(positions, key=positions.__getitem__)
 
 
 def follow(

@@ -53,7 +53,7 @@ class BackupStore:
         await self._database.execute("record_backup_file", series, name)
 
     async def record_scheduled(self, series: str, at: datetime | None) -> None:
-        """Store the time of the newest file, or None if the directory has none."""
+        """Store the time of the newest scheduled backup, or None if the directory has none."""
         await self._database.execute("record_scheduled_backup", series, at)
 
     async def inventory(self, series: str) -> Inventory:

@@ -1,7 +1,7 @@
 """Read attempts for an export, one page at a time.
 
 Attempts have no index by tenant or time, because every delivery would pay for it. An export therefore walks from
-tenants to endpoints, deliveries and attempts. Each page is one statement, and nothing is held between pages.
+tenants to endpoints, deliveries and attempts. Each read is one statement, and nothing is held between reads.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _DELIVERY_PAGES = 20
 
 
 class ExportedAttempt(NamedTuple):
-    """An attempt with its tenant, endpoint and event."""
+    """An attempt with its tenant, endpoint and event. `uid` is the tenant's."""
 
     at: datetime
     tenant: str
@@ -70,7 +70,7 @@ class ExportReader:
     async def attempts(
         self, scope: str | AllTenants, only: list[UUID] | None, since: datetime, until: datetime
     ) -> AsyncIterator[list[ExportedAttempt]]:
-        """Yield pages of attempts, some of them empty.
+        """Yield pages of attempts. Some are empty, so that the caller regains control during a long search.
 
         `only` limits the export to these endpoints. The caller must have checked that they are in `scope`.
         """
@@ -104,9 +104,11 @@ class ExportReader:
             return
         if scope.organization is not None:
             yield [scope.organization]
-        query = ("export_tenants",) if scope.organization is None else ("export_customers", scope.organization)
+            statement, arguments = "export_customers", [scope.organization]
+        else:
+            statement, arguments = "export_tenants", []
         after = ""
-        while rows := await self._fetch_in_turn(*query, after, self._page_size):
+        while rows := await self._fetch_in_turn(statement, *arguments, after, self._page_size):
             yield [row["id"] for row in rows]
             after = rows[-1]["id"]
 
@@ -115,7 +117,8 @@ class ExportReader:
     ) -> AsyncIterator[list[asyncpg.Record]]:
         """Yield pages of the rows that belong to `parents`, such as the deliveries of some endpoints.
 
-        `after` maps the columns that order a parent's rows to their lowest values. Each query reads `pages` pages.
+        `after` is the keyset cursor within a parent: the sort columns, each with the value to start from. `filters` are
+        the statement's other arguments. Each query reads `pages` pages, which are yielded as one list.
         """
         while True:
             rows = await self._fetch_in_turn(statement, parents, *after.values(), *filters, pages * self._page_size)

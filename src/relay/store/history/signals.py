@@ -188,12 +188,12 @@ async def _commit_latency(connection: Connection) -> tuple[Signal, int]:
 async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterInflow], int]:
     """Return each endpoint's recent dead-letter counts, and the number of endpoints left out to keep the list short.
 
-    Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
+    The order is: unrouted events, the endpoints with the most dead letters, and some that had dead letters yesterday.
     """
     recent: dict[str, dict[DeadReason, int]] = {}  # The counts by endpoint name and reason.
     for row in await on(connection).fetch("recent_dead_letters", tenant):
         recent.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
-    # Unrouted events, whose name is empty, come first.
+    # Unrouted events have an empty name.
     ranked = sorted(recent, key=lambda name: (name != "", -sum(recent[name].values()), name))
     names = ranked[:MAX_CONSUMERS]
     from_yesterday = await on(connection).fetch("top_dead_letter_endpoints", tenant, MAX_CONSUMERS_FROM_YESTERDAY)

@@ -3,7 +3,8 @@
 A bulk change affects only the dead letters that existed when the command started, so a delivery that fails again in the
 meantime is not re-driven in a loop.
 
-To re-drive is to resend. The actions `redrive` and `resend` call the same route, and differ only in their wording.
+"Re-drive" is the API's word for "resend". The actions `redrive` and `resend` call the same route, and differ only in
+their wording.
 """
 
 from __future__ import annotations
@@ -337,29 +338,29 @@ def _rounds(
 ) -> Iterator[int]:
     """Split a bulk re-drive or discard into rounds, and yield the number of dead letters in each.
 
-    Only `MAX_COUNTED` dead letters are counted at a time, so a larger queue takes several rounds. Dead letters added
-    after the command started are excluded. The caller must finish a round before it asks for the next one, because
-    the queue is then counted again. A round can take several API calls of `BATCH_SIZE`.
+    A count stops at `MAX_COUNTED`, so a larger queue takes several rounds. Each round can take several API calls of
+    `BATCH_SIZE`. The caller must finish a round before it asks for the next one, because the queue is then counted
+    again. Dead letters added after the command started are excluded.
     """
     letters: Iterator[DeadLetterShown] = relay.pages(PATH, body, size=1)
     newest = next(letters, None) if counted.more else None
-    if newest is None:
+    if newest is None:  # The count is exact or the queue is now empty, so one round is enough.
         yield counted.known
         return
     # The API truncates timestamps to milliseconds, so add one to get past the newest dead letter.
     after_newest = datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)
     only_new = {**body, "since": after_newest.isoformat()}
-    remaining, changed = counted.known, 0
-    while remaining > 0:
-        yield remaining
-        changed += remaining
+    round_size, changed = counted.known, 0
+    while round_size > 0:
+        yield round_size
+        changed += round_size
         in_queue = _count(relay, action, body)
         new = _count(relay, action, only_new)
         # The API processes the oldest first, so leaving the new dead letters out of the count keeps them in the queue.
-        remaining = in_queue.known - new.known
+        round_size = in_queue.known - new.known
         if limit is not None:
-            remaining = min(remaining, limit - changed)
-        elif in_queue.more and remaining <= 0:
+            round_size = min(round_size, limit - changed)
+        elif in_queue.more and round_size <= 0:
             streams.note(
                 f"New dead letters arrived during this run ({new}), so some older ones may not have been "
                 "processed. Run the command again to process them."

@@ -68,6 +68,7 @@ class Uploads:
         self._spooled: dict[Upload, int] = {}  # The bytes of each upload, oldest first.
         self._turns = PayloadMemory(limits.turn_bytes, limits.wait_seconds)
         # Locks that are granted round-robin: one per organization for its tenants, and one per tenant for its sources.
+        # The keys are (organization,) and (organization, tenant).
         self._queues: WeakValueDictionary[Owner, FairLock] = WeakValueDictionary()
         # Only one request of each source waits for an expansion at a time.
         self._expanding: WeakValueDictionary[Owner, asyncio.Lock] = WeakValueDictionary()

@@ -1,8 +1,9 @@
 """Warn about sources that no endpoint receives, and endpoints that ask for events that their source cannot send.
 
-A `TenantRouting` holds a tenant's sources and endpoints, reduced to the settings that decide routing. It is incomplete
-for a very large tenant, and its `unchecked` then returns a warning that says so. Its methods named `*_since` compare it
-with an earlier routing, and warn about the differences. `relay.domain.endpoints.routing_warnings` has the rules.
+A `TenantRouting` holds a tenant's sources and endpoints, reduced to the settings that decide routing. Its methods
+named `*_since` compare it with an earlier routing, and warn about the differences. A very large tenant's routing is
+incomplete, so the method `unchecked` warns about the given sources for which it shows no endpoint.
+`relay.domain.endpoints.routing_warnings` has the rules.
 
 The steps of `relay apply` (`is_apply_step`) are not checked here, because an apply checks its whole plan at once.
 """
