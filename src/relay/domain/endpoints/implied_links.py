@@ -1,8 +1,8 @@
 """Infer the `source` of a handler that is configured as in 0.4.0, which had no such field.
 
-To "link" an endpoint is to set its `source`. That is the vendor source whose secret and signature profile the endpoint
-has, or else the one that its filter names. The endpoint also gets `sign_as_vendor` if its `relay.secret_from` metadata
-names that source. The metadata alone grants nothing.
+To "link" an endpoint is to set its `source`. Relay chooses the vendor source that has the same secret and signature
+profile as the endpoint, or else the source that the endpoint's filter names. The endpoint also gets `sign_as_vendor` if
+its `relay.secret_from` metadata names that source. The metadata alone grants nothing.
 
 Throughout, `vendors` holds the tenant's vendor sources by name, and `webhooks` names the ordinary HTTP transports.
 """
@@ -58,10 +58,10 @@ def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]
 def handled_sources(config: EndpointConfig, secret: Secret, vendors: Vendors) -> list[str]:
     """Return the sources for which a stored endpoint is a handler.
 
-    Having a source's secret is not enough. The endpoint must also sign in the vendor's format, and either name a vendor
-    source or be able to get this one's events.
+    The endpoint must have the source's secret and sign in the vendor's format. It must also be able to get that
+    source's events, unless its settings name any of the vendor sources.
     """
-    names_vendor = not vendors.keys().isdisjoint(named_sources(config))
+    names_vendor = bool(vendors.keys() & named_sources(config))
     names = []
     for name in held_sources(config.url, secret, vendors):
         vendor = vendors[name]
@@ -143,11 +143,11 @@ def _gets_events_of(config: EndpointConfig, vendor: VendorSecret) -> bool:
     return not config.channels and can_match_source(pattern, config.event_types, vendor.name, type_start, solver=None)
 
 
-def _choose_source(config: EndpointConfig, held: list[str]) -> str | None:
-    """Return the only source that has the endpoint's secret. Of several, return the one that the endpoint names."""
-    if len(held) == 1:
-        return held[0]
-    return next((name for name in (*named_sources(config), config.name) if name in held), None)
+def _choose_source(config: EndpointConfig, candidates: list[str]) -> str | None:
+    """Return the only candidate. Of several, return the first that the endpoint names or is named after, if any."""
+    if len(candidates) == 1:
+        return candidates[0]
+    return next((name for name in (*named_sources(config), config.name) if name in candidates), None)
 
 
 def _with_link(

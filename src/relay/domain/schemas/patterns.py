@@ -36,7 +36,10 @@ _LEADING_BRACKET = re.compile(r"\]-?")
 _RUST_SYNTAX_HINT = re.compile(r"\[\^?\]|\(\?[a-zA-Z]*[sx]")
 
 _UNTRANSLATED_PREFIX = "(?=)(?-x)"
-"""Matches the empty string. The compiler does not translate a pattern that has both a lookaround and a flag."""
+"""A prefix that turns off the compiler's translation, without changing what the pattern matches.
+
+The compiler does not translate a pattern that has both a lookaround and a flag.
+"""
 
 _BOUNDARIES = {
     r"\b": r"(?:(?<=\w)(?!\w)|(?<!\w)(?=\w))",
@@ -47,6 +50,7 @@ _BOUNDARY_OR_SKIPPED = re.compile(r"\\[bB]\{|\\.|\[(?:\\.|[^]\\])*\]?", re.DOTAL
 # This finds a control character such as `\cJ`. It also consumes other escapes, so that they stay unchanged.
 _CONTROL_ESCAPE = re.compile(r"\\c(?P<letter>[A-Za-z])|\\.", re.DOTALL)
 
+# The contents of a character class that equals each shorthand when only ASCII counts as digits and letters.
 _ASCII_RANGES = {
     r"\d": "0-9",
     r"\D": "\\x00-/:-\U0010ffff",
@@ -124,10 +128,10 @@ def for_backtracking_engine(pattern: str) -> str:
 
 
 def as_in_version_0_6(refused_pattern: str) -> str:
-    r"""Rewrite a pattern that the compiler rejected into the form that Relay 0.6.0 compiled.
+    r"""Rewrite a pattern that the compiler rejected into the form that Relay 0.6.0 compiled, for a second try.
 
-    A backtracking pattern bypasses the compiler's translation. In any other, `.` becomes `[^\n]`, which compiles to a
-    smaller program.
+    If the pattern backtracks, the new form bypasses the compiler's translation. Otherwise, `.` becomes `[^\n]`, which
+    compiles to a smaller program.
     """
     if backtracks(refused_pattern):
         return _UNTRANSLATED_PREFIX + _CONTROL_ESCAPE.sub(_as_hex_escape, refused_pattern)

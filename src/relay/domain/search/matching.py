@@ -26,7 +26,10 @@ CONTEXT_BYTES = 40
 """Length of an excerpt on each side of a match."""
 
 _ESCAPED_CONTEXT_BYTES = 8 * CONTEXT_BYTES
-"""Enough of a payload to fill an excerpt if every byte is a six-byte escape, and the outermost escape is cut."""
+"""How many stored bytes to read on each side of a match.
+
+They fill an excerpt even if each of its bytes is stored as a six-byte escape, with room to spare for a cut escape.
+"""
 
 _ESCAPE = re.compile(rb"\\\\|\\u[dD][89abAB][0-9a-fA-F]{2}\\u[0-9a-fA-F]{4}|\\u[0-9a-fA-F]{4}")
 """Matches a character's JSON escape. It also matches an escaped backslash, which does not start one."""
@@ -74,7 +77,7 @@ class SearchText:
             matched = part[found.at : found.end]
             after = part[found.end :][:_ESCAPED_CONTEXT_BYTES]
             if field == "payload":
-                before, matched, after = map(_with_characters, (before, matched, after))
+                before, matched, after = map(_unescape_visible, (before, matched, after))
             return _excerpt(field, before, matched, after, whole=found.whole)
         for text in decodings(part, in_form=in_form):
             folded = fold(text)
@@ -131,7 +134,7 @@ def _occurrences(data: bytes, wanted: Iterable[bytes]) -> Iterator[_Occurrence]:
             yield _Occurrence(at, end, not is_inside_word)
 
 
-def _with_characters(data: bytes) -> bytes:
+def _unescape_visible(data: bytes) -> bytes:
     """Replace the JSON escapes of visible characters with the characters. Keep all other escapes."""
 
     def decode(escape: re.Match[bytes]) -> bytes:

@@ -45,7 +45,7 @@ KEY_ENCODINGS: Mapping[str, Callable[[str], bytes | None]] = {
 
 
 def stripe_secrets(text: str) -> list[str]:
-    """Split a list of Stripe's secrets. Connect has one for the account and one for connected accounts."""
+    """Split a list of Stripe's secrets. Stripe Connect has one for the account and one for connected accounts."""
     return _BEFORE_STRIPE_SECRET.split(text, MAX_STRIPE_SECRETS - 1)
 
 
