@@ -19,7 +19,7 @@ from relay.wording.impact import list_names
 MAX_PROBES = 5_000
 """The limit on index lookups in the search for event types.
 
-If the search reaches it, this many of the newest events are searched too.
+A search that reaches the limit also takes types from the installation's newest events.
 """
 
 MAX_TYPES = 200

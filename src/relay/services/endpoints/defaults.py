@@ -92,6 +92,7 @@ def changed_customer_defaults(
         detail = f"Set this default on the organization. A customer can have: {', '.join(CUSTOMER_FIELDS)}."
         raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
     kept = {name: value for name, value in current.items() if name in CUSTOMER_FIELDS}
+    # Always include `signature`, because a customer with empty defaults would inherit its organization's format again.
     return {"signature": SignatureProfile.RELAY} | changed_defaults(deps, kept, change)
 
 
@@ -112,7 +113,7 @@ def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:
 
 
 def _effective_defaults(deps: ServiceDeps, stored: Mapping[str, Any]) -> dict[str, Any]:
-    """Add the implied default for `breaker_holds` to the stored ones, and apply the installation's limits."""
+    """Cap the stored defaults at the installation's limits. `breaker_holds` is `retries` unless they set it."""
     return within_limits(deps, {"breaker_holds": BreakerHolds.RETRIES, **stored})
 
 

@@ -82,16 +82,17 @@ async def check_takeover(ctx: Context, endpoint: Endpoint, given: Transformation
     """Stop an organization from taking over a restricted customer's code by changing only its variables.
 
     The change would make it the organization's script, which may have access to private networks. A customer is
-    restricted if the portal's restrictions apply to it.
+    restricted if it wrote the code in the portal, or if its organization has `restrict_customer_keys`.
     """
     stored = endpoint.config.transformation
     if given is None or stored is None or not stored.script.by_customer or ctx.customer_access is not None:
         return
-    script = merge(stored, given).script
-    if script.by_customer or script.code != stored.script.code:
+    merged = merge(stored, given).script
+    changes_only_variables = not merged.by_customer and merged.code == stored.script.code
+    if not changes_only_variables:
         return
-    may_be_private = ctx.deps.egress.allow_cidrs and not endpoint.config.public_only
-    if may_be_private and await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision):
+    may_reach_private = ctx.deps.egress.allow_cidrs and not endpoint.config.public_only
+    if may_reach_private and await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision):
         detail = (
             "The customer wrote this code, and new variables would give it your access to private networks. "
             "Review the code, then edit it too, for example by adding a comment."
