@@ -70,7 +70,8 @@ def _detect_type(data: bytes, name: str, streams: Streams) -> Payload:
     """
     is_json_file = name.lower().endswith(".json")
     if b"\0" in data and not (is_json_file or has_byte_order_mark(data) or looks_like_json(data)):
-        return Payload(data, BINARY)  # A few binary bytes can also be read as a digit in UTF-16.
+        # Do not try to decode it. Short binary data can happen to be valid JSON in UTF-16, such as a single digit.
+        return Payload(data, BINARY)
     try:
         return Payload(decode_json(data), JSON)
     except InvalidFile as error:

@@ -178,7 +178,7 @@ async def _start(client: AIOKafkaConsumer | AIOKafkaProducer) -> None:
 
 def _connection_failure(text: str, cause: Exception | None) -> BrokerError:
     """Build an error with advice from aiokafka's log message (`text`) and the exception that it logged."""
-    if cause is not None and not str(cause):
+    if cause is not None and not str(cause):  # The exception has no message, so `text` lacks a reason.
         text += "no response" if isinstance(cause, TimeoutError) else "the broker closed the connection"
     if isinstance(cause, _LOGIN_ERRORS):
         return Misconfigured(
@@ -243,6 +243,7 @@ class _Reader:
         offsets = {}
         for partition in partitions & self._consumer.assignment():
             unacked, next_offset = self._unacked[partition], self._next_offsets[partition]
+            # After a rebalance rewinds the partition, `next_offset` can be lower than every unacknowledged offset.
             offsets[partition] = min(unacked[0], next_offset) if unacked else next_offset
         if offsets:
             # The commit fails after a rebalance, and the partition's next owner then reads these records again. Ignore

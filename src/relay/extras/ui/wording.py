@@ -163,6 +163,7 @@ STATES = {
     DeliveryState.PENDING: Status("Pending", "wait", "This event is queued to be sent."),
     DeliveryState.RETRYING: Status("Failed, will retry", "warn", "We will try again automatically."),
     DeliveryState.DELIVERED: Status("Delivered", "good", "Your endpoint accepted this event."),
+    # These two explanations are fallbacks for a reason that `_DEAD_REASON_EXPLANATIONS` does not list.
     DeliveryState.DEAD: Status("Failed", "bad", "An error on our side stopped this event."),
     DeliveryState.DISCARDED: Status("Discarded", "wait", "An error on our side stopped this event."),
     DeliveryState.CANCELED: Status("Canceled", "wait", "This delivery was canceled while it was waiting."),

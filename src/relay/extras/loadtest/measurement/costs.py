@@ -75,11 +75,11 @@ async def record_usage(env: BenchEnvironment) -> AsyncIterator[UsageRecorder]:
 
 
 async def _sample_forever(recorder: UsageRecorder, env: BenchEnvironment, health: HealthStore) -> None:
-    seen = dict.fromkeys(COMPONENTS, 0.0)
+    cpu_seconds = dict.fromkeys(COMPONENTS, 0.0)
     while True:
-        now = {component: child_seconds(*arguments) for component, arguments in COMPONENTS.items()}
+        current = {component: child_seconds(*arguments) for component, arguments in COMPONENTS.items()}
         # Keep the last value of a process that has exited.
-        seen |= {component: seconds for component, seconds in now.items() if seconds is not None}
-        usage = await env.usage_with(seen, health)
-        recorder.samples.append(UsageSample(usage, await health.backlog(), now[LOAD] is not None))
+        cpu_seconds |= {component: seconds for component, seconds in current.items() if seconds is not None}
+        usage = await env.usage_with(cpu_seconds, health)
+        recorder.samples.append(UsageSample(usage, await health.backlog(), posting=current[LOAD] is not None))
         await asyncio.sleep(SAMPLE_INTERVAL_SECONDS)

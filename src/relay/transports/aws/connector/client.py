@@ -45,7 +45,7 @@ class Client:
         self.server = server
         self._keys = keys
         self._signer: Signer | None = None
-        confirms_in_header = server.service == "s3"
+        confirms_in_header = server.service == "s3"  # S3 confirms a write with an `ETag` header.
         self._options = {
             method: RequestOptions(
                 method, server.tls, snippet_bytes=MAX_RESPONSE_BYTES, keep_success_headers=confirms_in_header
