@@ -24,8 +24,9 @@ _NAME = re.compile(r'\s*(?:"(?P<quoted>(?:[^"]|"")*)"|(?P<plain>[^\s,"()]+))\s*(
 
 @dataclass(frozen=True, slots=True)
 class SynchronousStandbys:
-    """The parsed value of `synchronous_standby_names`. `names` lists the standbys in lowercase, and `awaited` is how
-    many of them must confirm a commit.
+    """The parsed value of `synchronous_standby_names`.
+
+    `names` lists the standbys in lowercase, and `awaited` is how many of them must confirm a commit.
     """
 
     awaited: int

@@ -57,7 +57,7 @@ class Admission:
         """Send the claimed deliveries that may be sent, and release the rest.
 
         `requested_at` is the monotonic time at which the claim was requested.
-        `holders` says whose share of the concurrency slots each endpoint uses.
+        Concurrency slots are divided into shares. `holders` maps each endpoint to the owner of the share that it uses.
         """
         claimed_at = self._runtime.monotonic()
         if claim.numbering.timeline != self._timeline:
@@ -93,9 +93,12 @@ class Admission:
             self._executor.in_flight.admit(in_flight, holders[in_flight.claimed.endpoint_id], is_large=is_large)
         # A suspect endpoint has not responded lately, so it gets one send at a time.
         self._executor.in_flight.queues.mark_suspect(claim.suspect, claimed_at)
-        if claim.starts_from_demand:  # These are the healthy endpoints with `adaptive_concurrency`.
+        # `starts_from_demand` lists the healthy endpoints with `adaptive_concurrency`. If such an endpoint's events are
+        # all new, it gets "credit": its next claim may exceed its concurrency limit.
+        if claim.starts_from_demand:
             self._executor.in_flight.queues.grant_credit(_event_ages(claim))
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
+        # Deliveries to an endpoint with a script are transformed before they are sent.
         if scripted := [in_flight for in_flight in admitted if in_flight.endpoint.scripted is not None]:
             self._transformer.submit(scripted)
             admitted = [in_flight for in_flight in admitted if in_flight.endpoint.scripted is None]
@@ -130,10 +133,7 @@ class Admission:
 
 
 def _event_ages(claim: Claim) -> dict[UUID, list[float]]:
-    """Return the ages of the claimed events at each healthy endpoint with `adaptive_concurrency`.
-
-    If its events are all new, such an endpoint gets "credit": its next claim may exceed its concurrency limit.
-    """
+    """Return the ages of the claimed events, in seconds, for each endpoint in `starts_from_demand`."""
     ages: dict[UUID, list[float]] = {}
     for delivery, age in zip(claim.deliveries, claim.event_ages, strict=True):
         if delivery.endpoint_id in claim.starts_from_demand:

@@ -72,7 +72,8 @@ class VendorSecret:
 
     def matches(self, other: Secret | None) -> bool:
         """Return whether the holder of `other` can sign as this vendor."""
-        return not (self._keys(self.secret) | self._keys(self.previous_secret)).isdisjoint(self._keys(other))
+        vendor_keys = self._keys(self.secret) | self._keys(self.previous_secret)
+        return not vendor_keys.isdisjoint(self._keys(other))
 
     def may_sign_at(self, config: EndpointConfig) -> bool:
         """Return whether this secret may sign the endpoint's requests.
@@ -90,17 +91,17 @@ class VendorSecret:
 
 
 class SecretOrigin(NamedTuple):
-    """The source that has, or once had, an endpoint's secret."""
+    """The source that has, or once had, an endpoint's secret. `is_customers` is as in `VendorSecret`."""
 
     source: str
     is_customers: bool
 
 
 class UnmarkedPeriod(NamedTuple):
-    """The period in which only a vendor could use its source's name.
+    """The period in which a source's events count as its vendor's, even if they are not marked as such.
 
-    Release 0.3.0 did not mark an event as a vendor's, so its events are recognized by their time. Without `since`, the
-    period is empty. See unmarked_period.sql.
+    Release 0.3.0 did not mark vendors' events, so Relay recognizes them by their time. During this period, only the
+    vendor could use the source's name. Without `since`, the period is empty. See unmarked_period.sql.
     """
 
     since: datetime | None
@@ -160,7 +161,7 @@ def with_prefix(patterns: tuple[str, ...], old: str, new: str) -> tuple[str, ...
     """Return the patterns that select the same events after a source's `type_prefix` changes."""
 
     def rename(pattern: str) -> str:
-        if pattern == f"{old}.{ALL}":
+        if pattern == f"{old}.{ALL}":  # Such as `shop.*`, which selects all of the source's events.
             return ALL
         # If `shop` becomes `shop.eu`, the pattern `shop.eu.paid` starts with both prefixes, and stays as it is.
         has_new_prefix = len(new) > len(old) and pattern.startswith(f"{new}.")

@@ -34,7 +34,7 @@ class Affected:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """A failed delivery's event type, and the code of its latest error. It `is_permanent` if it got no retry."""
+    """A failed delivery's event type and latest error code. `is_permanent` means that the delivery got no retry."""
 
     event_type: str | None = None
     error: str | None = None
@@ -54,7 +54,7 @@ class DeadLetters:
 class FailingEvent:
     """An endpoint's oldest delivery that is being retried.
 
-    `grew_at` is when the set of such deliveries last grew, which is when the newest one first failed.
+    `grew_at` is when the endpoint's set of retrying deliveries last grew, which is when the newest one first failed.
     """
 
     receipt_id: UUID
@@ -110,7 +110,7 @@ class WatchedEndpoint:
     fails_one_new_event: bool = False
     # Whether it has a backlog, or is disabled and skips new events.
     misses_events: bool = False
-    # For an ordered endpoint, the time of a dead letter that blocks later events.
+    # For an ordered endpoint, the time of the first dead letter that blocks later events.
     blocked_since: datetime | None = None
     # Set only if Relay disabled it.
     disabled_at: datetime | None = None
@@ -144,7 +144,7 @@ class WatchedSource:
     rejection_cause: str | None = None
     # The stored requests that were probably rejected because the source's secret was wrong or missing.
     mismatches: KeptMismatches | None = None
-    # The part of `rejected` that no bot would send, such as requests with a wrong signature.
+    # The requests in `rejected` that are unlikely to come from a URL scanner, such as those with a wrong signature.
     signed: SignedRejected | None = None
     # Whether it has never had an event, or has only rejected requests for as long as its last ten events took.
     is_overdue: bool = False

@@ -1,7 +1,8 @@
 """Report the space on the embedded database's volume, and how long it lasts at the last week's traffic.
 
 Any process can do this. The space that is available for new events is the free space minus a reserve, and minus the
-space that pending deliveries (the backlog) still need. `relay.domain.disk` has the rules.
+space that pending deliveries (the backlog) still need. The reserve is for deliveries, crash recovery and pruning.
+`relay.domain.disk` has the rules.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ class DiskForecast:
         self._database = database
         self._periods = periods
         self._daily_growth = 0.0
-        self._remaining_growth = 0  # The bytes until retention stops the growth.
+        self._remaining_growth = 0  # The bytes that the database will gain before retention stops its growth.
         self._available_when_measured = 0  # The available space when the growth was measured.
         self._growth_expires_at = -math.inf  # When to measure the growth again.
         self._counted_at = -math.inf  # When the backlog was last counted.
@@ -77,7 +78,10 @@ class DiskForecast:
         return DiskStatus(space, space.days_left(self._daily_growth, self._remaining_growth))
 
     def require_space_for_change(self) -> None:
-        """Raise `DiskFull` if a change that adds data would take space that pruning needs."""
+        """Raise `DiskFull` if a change that adds data would take space that pruning needs.
+
+        Such a change needs `CHANGE_SHARE` of the reserve to be free, in addition to the backlog's space.
+        """
         if self._database.disk is not None:
             self._database.disk.check_reserve(CHANGE_SHARE)
 

@@ -1,7 +1,9 @@
 """Record the outcomes of delivery attempts. `functions/record/record_attempts.sql` lists the steps.
 
-A plain success is a first attempt that only acknowledges its delivery. An apply (`relay apply`) changes a tenant's
-configuration in one long transaction, which locks its endpoints.
+Two SQL statements do this. The general one, `record_attempts`, handles any attempt. The cheap one, `record_successes`,
+handles only "plain successes": first attempts that do nothing but acknowledge their delivery.
+
+An apply (`relay apply`) changes a tenant's configuration in one long transaction, which locks its endpoints.
 """
 
 from __future__ import annotations
@@ -109,9 +111,9 @@ async def _record_or_postpone(
 
 
 def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
-    """Return the first attempts that only acknowledge their delivery, sorted by delivery id.
+    """Return the plain successes, sorted by delivery id.
 
-    If an endpoint has any other attempt, all its attempts are left out, because a circuit breaker depends on
+    If an endpoint has any other kind of attempt, all its attempts are left out, because a circuit breaker depends on
     their order.
     """
     excluded = set()
@@ -124,7 +126,8 @@ def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
 
 
 def _is_first_success(attempt: AttemptRecord) -> bool:
-    # A 2xx response can still have an error, such as a reset during its body. The delivery's row has no column for it.
+    # `move` is the delivery's status transition. A 2xx response can still have an error, such as a reset during its
+    # body. That is not a plain success, because the delivery's row has no column for the error.
     is_clean = attempt.move is DeliveryTransition.ACK and attempt.error_class is None and attempt.reason is None
     return is_clean and attempt.attempt == 1 and attempt.generation == 0
 
@@ -207,7 +210,7 @@ def _attempt_row(ordinal: int, attempt: AttemptRecord) -> tuple[object, ...]:
         # The effect on the delivery.
         attempt.move,
         attempt.delay_seconds,
-        attempt.is_free and attempt.move is DeliveryTransition.RETRY,
+        attempt.is_free and attempt.move is DeliveryTransition.RETRY,  # It does not count toward the retry policy.
         attempt.dead_reason,
         # The effect on the endpoint.
         breaker_signal(attempt),

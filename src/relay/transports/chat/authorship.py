@@ -26,6 +26,7 @@ WORD_JOINER = "\N{WORD JOINER}"
 
 RunScript = Callable[[ScriptInput], Awaitable[ScriptResult]]
 
+# The names that notify a whole group, as in `@here`.
 _EVERYONE = ("channel", "everyone", "group", "here")
 # The JSON escape of an ASCII character, such as \u0040 for `@`.
 _ASCII_ESCAPE = re.compile(rb"\\u00[0-7][0-9A-Fa-f]")
@@ -44,7 +45,7 @@ _SIGN = (
 
 
 class Authorship:
-    """Decides which parts of one output came from the script, and which may have come from the event.
+    """Decides which parts of one output came from the script, and which may have come from the event (`given`).
 
     The event is searched only if the script contains a mention.
     """
@@ -62,8 +63,8 @@ class Authorship:
         for mention in _find_mentions(message, pattern):
             if self._source_contains(mention["stem"].lower()):
                 names.add(_name(mention))
-        if names and (copy := _without_mentions(self._given, names)):
-            outcome = (await run(copy)).outcome
+        if names and (stripped_event := _without_mentions(self._given, names)):
+            outcome = (await run(stripped_event)).outcome
             output = json.loads(outcome.body, parse_int=float) if isinstance(outcome, Transformed) else None
             self._confirmed = set(map(_key, _find_mentions(output, pattern)))
 
@@ -117,7 +118,7 @@ def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None
     prefixes: set[str] = set()
     for word in names.intersection(_EVERYONE):
         prefixes.update(word[:end] for end in range(len(word)))
-    # The prefix must end its word. The pattern also skips repeated exclamation marks.
+    # The prefix must end its word. The lookarounds keep repeated exclamation marks (`!!`) from counting as a sign.
     endings += [f"(?<!!!){prefix}(?![a-z0-9!])" for prefix in sorted(prefixes)]
     # A match is a mention's sign, or the start of Telegram's `tg://user` link. It is replaced with `~`.
     pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)".encode(), re.IGNORECASE)
@@ -146,6 +147,7 @@ def _unescape(text: bytes) -> bytes:
 
 @cache
 def _usual_spelling(escape: bytes) -> bytes:
+    """Return the escaped character as `json.dumps` writes it. An escaped `@`, for example, becomes a plain one."""
     return json.dumps(json.loads(b'"%b"' % escape))[1:-1].encode()
 
 

@@ -23,7 +23,7 @@ _MENTION = re.compile(
     r"|(?<!@)[\w/?=\\]*)",  # After `tg://user` comes the rest of that link.
     re.IGNORECASE | re.ASCII,
 )
-# The markup, which does not count toward the limit. These may match too much, so no valid message is rejected.
+# Markup does not count toward the limit. These patterns err toward matching too much, so no valid message is rejected.
 _HTML = re.compile(r"<[^<>]*>|(?<=&)#?\w+;")
 _MARKDOWN = re.compile(r"\]\((?:\\.|[^\\)])*\)?|```\w*|[\\*_~`|\[>!]")
 

@@ -22,7 +22,7 @@ class Loop(StrEnum):
     HEARTBEAT = "heartbeat"
     REPORTER = "reporter"  # Collects the queue's metrics.
     PUBLISHER = "publisher"  # Publishes the IDs of due deliveries to the broker.
-    SWEEP = "sweep"
+    SWEEP = "sweep"  # Publishes unclaimed deliveries again, because the broker can lose messages.
     TALLY = "tally"  # Saves the buffered statistics.
     CONDENSER = "condenser"  # Rolls up health statistics.
     EXPIRER = "expirer"  # Applies the time limits of endpoints and deliveries.
@@ -87,7 +87,7 @@ class LoopStopped(TelemetryEvent):
     loop: Loop
 
 
-@telemetry_event(DEBUG)  # The writer inserts its own line at the gap.
+@telemetry_event(DEBUG)  # The log writer itself inserts a line where the dropped ones were.
 class LogLinesDropped(TelemetryEvent):
     """Log lines were dropped because the process that reads the log output is too slow or the disk is full."""
 
