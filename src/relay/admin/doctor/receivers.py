@@ -83,20 +83,20 @@ async def diagnose_receivers(
             addresses = await inspector.endpoints(MAX_ENDPOINTS + 1)  # One more shows whether there are others.
         else:
             addresses = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
-        tls = {} if vault is None else await _tls_options(database, vault, settings, addresses)
+        tls_by_endpoint = {} if vault is None else await _tls_options(database, vault, settings, addresses)
         urls, queues = _split_urls_and_queues(addresses[:MAX_ENDPOINTS], settings)
         queue_findings = await _diagnose_queues(database, queues)
     except StoreUnavailable as error:
         return (failure("endpoints", one_line(error)),)
     if not addresses:
         return (_no_endpoints(endpoint),)
-    # If the egress settings here are only the defaults, the running Relay may have looser ones that it has not
-    # published. The endpoints that the defaults reject therefore share one warning, and are not probed.
+    # If this shell has only the default egress settings, the running Relay may have looser ones that it has not saved
+    # in the database. The endpoints that the defaults reject therefore share one warning, and are not probed.
     rejected: tuple[EndpointAddress, ...] = ()
     if _has_default_egress(settings) and await is_relay_running():
         rejected = await asyncio.to_thread(_rejected_by_policy, urls, settings)
     allowed = {address: url for address, url in urls.items() if address not in rejected}
-    probed = await _probe_all(allowed, tls, settings, within)
+    probed = await _probe_all(allowed, tls_by_endpoint, settings, within)
     findings = [*_egress_mismatch(rejected), *probed, *queue_findings]
     if len(addresses) > MAX_ENDPOINTS:
         findings.append(
@@ -127,6 +127,7 @@ async def _tls_options(
 
 
 def _has_default_egress(settings: Settings) -> bool:
+    # `FOLLOWS` marks a default that depends on RELAY_ALLOW_PRIVATE_ENDPOINTS.
     return all(settings.origin(name) in (Origin.DEFAULT, Origin.FOLLOWS) for name in _EGRESS_SETTINGS)
 
 

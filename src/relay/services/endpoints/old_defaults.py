@@ -146,7 +146,8 @@ def _describe(
     if handlers_differ and may_match_handlers:
         # Every handler has a `source`, so leave out the endpoints that have one.
         matching = [group for group in matching if not group.options["source"]]
-        # A command that sets channels skips handlers itself, and must still reach an application's endpoints.
+        # A command that sets channels needs no condition, because it skips handlers itself. The condition would also
+        # exclude the endpoints whose source is an application.
         if not sets_channels:
             conditions["source"] = None
 

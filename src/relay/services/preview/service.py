@@ -92,8 +92,10 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
     `Trial` holds that budget, and collects the results in its `tally`. The tally's `gaps` say what was not covered.
     """
     require_permission(ctx.caller, get_payload.permission)  # A preview reads payloads.
-    turns = ctx.deps.preview_turns  # This queues previews, and keeps the schema catalog from one to the next.
-    async with turns.hold(ctx.caller.actors_tenant, by_customer=ctx.customer_access is not None):
+    # Previews wait for their turn. `turns` also caches the schema catalog, so that the next one loads only the changes.
+    turns = ctx.deps.preview_turns
+    is_customer = ctx.customer_access is not None
+    async with turns.hold(ctx.caller.actors_tenant, by_customer=is_customer):
         trial = Trial(ctx, limits)
         parts = [partial(try_endpoint, trial, proposal, change) for change in proposal.endpoints if is_risky(change)]
         if proposal.schemas or proposal.strict_schemas:
@@ -101,9 +103,8 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
             schemas = SchemaTrial(trial, proposal, turns.catalog)
             schema_parts = [partial(schemas.try_type, event_type) for event_type in await schemas.affected_types()]
             parts = interleave([parts, schema_parts])
-        parts += (
-            partial(try_endpoint, trial, proposal, change) for change in proposal.endpoints if not is_risky(change)
-        )
+        harmless_changes = [change for change in proposal.endpoints if not is_risky(change)]
+        parts += [partial(try_endpoint, trial, proposal, change) for change in harmless_changes]
         for number, part in enumerate(parts):
             if not trial.start_part(number, len(parts)):
                 trial.tally.gaps.append(f"Only {number} of {len(parts):,} endpoints and event types were tried.")
@@ -112,7 +113,7 @@ async def _preview(ctx: Context, proposal: Proposal, limits: PreviewLimits = DEF
     if trial.sampler.may_miss_types:
         trial.tally.gaps.append(MISSING_TYPES)
     impact = trial.tally.impact()
-    if ctx.customer_access is None:  # The caller is not a customer, so the examples may come from its customers.
+    if not is_customer:  # The examples may come from the caller's customers.
         await _add_uids(ctx, impact.examples)
     return impact
 

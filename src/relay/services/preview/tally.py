@@ -53,7 +53,7 @@ class Tally:
         gaps: Sentences about anything that the preview did not cover.
         assumptions: Sentences about anything that it could not verify. Repeats are dropped from both lists.
         unlabeled: The events that an endpoint would lose because they have no channels.
-        unreached: The event types of which an endpoint would get no checked event on its new channels.
+        unreached: The event types that an endpoint would miss on its new channels, judging by the checked events.
     """
 
     def __init__(self) -> None:
@@ -76,7 +76,10 @@ class Tally:
         self._skipped[reason].add(event.receipt)
 
     def record(self, event: SampledEvent, reasons: Mapping[EffectKind, str], *, is_current: bool) -> None:
-        """Count a checked event, and each effect in `reasons`. `is_current` means that it is accepted today."""
+        """Count a checked event, and each of the change's effects on it. `reasons` maps each effect to its explanation.
+
+        `is_current` means that the present configuration delivers or accepts the event.
+        """
         part = self._parts[-1]
         part.checked += 1
         self._counted["checked"][event.receipt] = event

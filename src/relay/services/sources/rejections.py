@@ -109,7 +109,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
         if step is None:  # No rejection is left.
             break
         after, outcomes = step
-        # An outcome that is not a `Retried` is the cause of another rejection.
+        # Each copy of the request has an outcome: a `Retried` if it now passes, or else the cause of its rejection.
         results.update(outcome if isinstance(outcome, Retried) else "rejected" for outcome in outcomes)
         if deps.runtime.monotonic() >= deadline:
             break
@@ -124,7 +124,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
     )
 
 
-@command(is_repair=True)
+@command(is_repair=True)  # Users may need this on a full disk.
 async def discard_rejections(ctx: Context, source_id: UUID) -> None:
     await ctx.deps.rejections.discard(await _find_source(ctx, source_id), ctx.author)
 

@@ -130,6 +130,7 @@ async def _is_disabled_by_user(visit: PageVisit) -> bool:
 
 
 async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[EventRow], PageLinks]:
+    """Return a page of the endpoint's deliveries, with a preview of each payload, and the links to adjacent pages."""
     params = listing.params(DeliveryQuery, limit=RECENT_EVENTS)
     page = await list_deliveries(visit.client, visit.path_id(ids.ENDPOINT), params)
     receipt_keys = {view.receipt_key(delivery) for delivery in page.data}
@@ -139,6 +140,8 @@ async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[E
     return rows, listing.scan_links(page.next_cursor, len(rows), RECENT_EVENTS)
 
 
+# The arguments after each handler are its allowed query parameters. `SCOPE` limits the list to the organization's own
+# endpoints, `RANGE` selects the charts' period, and `FROM` and `RESUME` hold page cursors.
 routes = [
     Route(PATH, page_endpoint(show_endpoints, *FILTERS, SCOPE, FROM), methods=["GET"]),
     Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "state", "status", RANGE, FROM, RESUME), methods=["GET"]),

@@ -68,8 +68,10 @@ async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | 
             source_id = ids.parse(ids.SOURCE, source.id)
             unverified = (await list_rejections(visit.client, source_id, parse_body(PageQuery, _LIMIT_ONE))).total
     # Hide a rejection that a newer event has superseded. The source's record of its last event lags by a few seconds.
-    if rejection and delivery and not unverified and rejection.at <= delivery_row(delivery, None).received_at:
-        rejection = None
+    if rejection and delivery and not unverified:
+        last_event_at = delivery_row(delivery, None).received_at
+        if rejection.at <= last_event_at:
+            rejection = None
     return Result(
         endpoint_id=endpoint_id,
         event_type=delivery.type if delivery else None,
