@@ -85,6 +85,7 @@ rabbitmq_decoding.install()
 
 @asynccontextmanager
 async def _setup_errors() -> AsyncIterator[None]:
+    """Raise `Misconfigured` if the queue or exchange does not exist, or if the user may not access it."""
     try:
         yield
     except (exceptions.ChannelNotFoundEntity, exceptions.ChannelAccessRefused) as error:
@@ -111,7 +112,7 @@ class RabbitMqQueue:
             raise Standby from error  # Another forwarder holds the lock.
         if await self._is_stream(channel.connection):
             raise Unsupported(_STREAM)
-        # Requiring no consumers also keeps this forwarder out until the previous one's messages are back in the queue.
+        # This check also makes a new forwarder wait until the previous one's messages are back in the queue.
         if (await channel.queue_declare(self._queue, passive=True)).consumer_count:
             raise BrokerError("the queue has another consumer; stop it, or give Relay its own queue")
         max_prefetch = self._reader.max_prefetch if self._reader else MAX_PREFETCH_MESSAGES
@@ -178,7 +179,7 @@ class _Handle(NamedTuple):
 class _Reader:
     def __init__(self, channel: AbstractChannel, queue: str, max_prefetch: int) -> None:
         self.limit: str | None = None  # Why the latest `receive` could not read further.
-        self.max_prefetch = max_prefetch
+        self.max_prefetch = max_prefetch  # An overflow lowers it, and the next connection's reader inherits it.
         self._channel = cast("aiormq.Channel", channel)
         self._queue = queue
         self._delivered: asyncio.Queue[Message] = asyncio.Queue()  # Pushed by RabbitMQ, and waiting for `receive`.
@@ -283,9 +284,10 @@ def _parse(delivered: DeliveredMessage) -> Message:
     if properties.message_type and not any(name.lower() == "type" for name, _ in headers):
         headers.append(("type", properties.message_type.encode()))
     key = next((value for name, value in headers if name.lower() == ordering_key.HEADER), None)
-    count = amqp_headers.get("x-delivery-count")  # Only quorum queues, which limit deliveries, set this.
-    is_at_risk = bool(delivered.redelivered) and count is not None
-    redeliveries = count if is_at_risk and isinstance(count, int) else 0
+    # Only quorum queues set this header. A redelivered message is at risk there, because they limit redeliveries.
+    delivery_count = amqp_headers.get("x-delivery-count")
+    is_at_risk = bool(delivered.redelivered) and delivery_count is not None
+    redeliveries = delivery_count if is_at_risk and isinstance(delivery_count, int) else 0
     route = (delivered.exchange, delivered.routing_key)
     handle = _Handle(delivered.delivery_tag or 0, delivered.consumer_tag, route, properties, redeliveries)
     return Message(properties.message_id, delivered.body, key, tuple(headers), handle, is_at_risk)
@@ -334,7 +336,10 @@ class _Writer:
 
 
 def _properties(message: Message, reason: str | None) -> spec.Basic.Properties:
-    """Keep the original properties, except those that would expire, reroute or refuse the copy."""
+    """Return the properties for a message's copy, without those that would make RabbitMQ expire, reroute or reject it.
+
+    `if_short` returns None for an ID or a header name that is too long for AMQP.
+    """
     if isinstance(message.handle, _Handle):
         properties = copy(message.handle.properties)
     else:

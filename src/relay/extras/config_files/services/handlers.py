@@ -1,7 +1,7 @@
 """Spell out a handler's delivery rules in its entry, so that the plan shows what will be stored.
 
-A handler's rules are the `FIELDS`: `retry`, `retry_on`, `breaker_holds` and `timeout_seconds`. A handler has other
-defaults for them than an ordinary endpoint. An entry is an endpoint's fields in the file.
+A handler's rules are the `FIELDS`: `retry`, `retry_on`, `breaker_holds` and `timeout_seconds`. Their defaults differ
+from an ordinary endpoint's. An entry is an endpoint's fields in the file.
 
 Release 0.4.0 had no `source` field, and gave vendors' events their own retries without storing them in the endpoint. An
 entry from that time must keep its effect, so its rules are converted instead of being taken literally.
@@ -31,6 +31,8 @@ def changed_rules(
     defaults: HandlerDefaults, entry: Fields, old: EndpointConfig, *, was_handler: bool, resets: bool
 ) -> Fields:
     """Return the rules that the entry sets, and those that the endpoint gains by becoming a handler.
+
+    A handler that 0.4.0 stored can also gain rules, when they are converted.
 
     With `resets`, the entry's rules apply on top of a new handler's defaults, instead of the endpoint's current rules.
     """
@@ -65,13 +67,17 @@ def _is_ordinary_export(entry: Fields) -> bool:
 
 
 def _from_older_entry(defaults: HandlerDefaults, given: Rules) -> Fields:
-    """Convert a 0.4.0 entry's rules to a handler's. An omitted rule counts as an ordinary endpoint's default."""
+    """Convert a 0.4.0 entry's rules to a handler's.
+
+    An omitted rule counts as an ordinary endpoint's default: the organization's (`inherited`), or else Relay's own.
+    """
     return defaults.from_older_release(
         {name: given.get(name, defaults.inherited.get(name, PLAIN_RULES[name])) for name in FIELDS}
     )
 
 
 def _given(entry: Fields) -> Fields:
+    """Validate and return the rules that the entry sets."""
     return validation.given_fields(parse_body(EndpointChange, {name: entry[name] for name in FIELDS if name in entry}))
 
 

@@ -188,18 +188,14 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
         ):
             await wait_until_ready(bind, gateway)
             deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
-            partial_result, scheduled_at = await _send_load(load, env, deployment, check_backlog=check_backlog)
-        return with_arrivals(partial_result, sink.arrivals(), scheduled_at, check_backlog=check_backlog)
+            partial_result, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
+        return with_arrivals(partial_result, sink.arrivals(), due, check_backlog=check_backlog)
 
 
 async def _send_load(
     load: LoadSpec, env: BenchEnvironment, deployment: _Deployment, *, check_backlog: bool
 ) -> tuple[SteadyResult, dict[str, float]]:
-    """Send the load, and return a partial result and each delivery's scheduled time.
-
-    Pass both to `with_arrivals` to complete the result. Until then, `duplicates` holds the total number of arrivals,
-    and `owed` holds the whole remaining backlog.
-    """
+    """Send the load. Return a partial result, which `with_arrivals` completes, and each delivery's scheduled time."""
     sink = deployment.sink
     schedule_file = env.directory / "due"  # The generator writes the scheduled times to this file.
     environ = await _generator_environ(load, deployment.url)
@@ -228,7 +224,7 @@ async def _send_load(
             answered_ms=Histogram.decode(report["latencies"]).percentiles(),
             arrived_ms={},
             lost=0,
-            duplicates=counts.successes,
+            duplicates=counts.successes,  # `with_arrivals` subtracts the first arrivals.
             gateway_us=gateway_us,
             dispatcher_us=dispatcher_us,
             postgres_us=postgres_us,
@@ -250,8 +246,8 @@ def with_arrivals(
 ) -> SteadyResult:
     """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
 
-    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times. `_send_load` explains the
-    provisional values of `steady.owed` and `steady.duplicates`.
+    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times. In the partial result,
+    `duplicates` holds the total number of arrivals, and `owed` holds the whole remaining backlog.
     """
     arrived = Histogram()
     for delivery in due.keys() & arrivals.keys():
@@ -260,7 +256,8 @@ def with_arrivals(
     # A missing delivery is either still pending in the database, or gone.
     gone, still_pending = missing, 0
     if check_backlog:
-        live_backlog = steady.owed - steady.undeliverable  # The dead endpoints' backlog never shrinks.
+        # Deliveries to dead endpoints should all stay pending. If some do not, this can be negative and add to `gone`.
+        live_backlog = steady.owed - steady.undeliverable
         still_pending = min(missing, max(0, live_backlog))
         gone = max(0, missing - live_backlog)
     return replace(

@@ -146,6 +146,7 @@ async def show_dead_letters(visit: PageVisit) -> Response:
     own, which are the ones that a bulk action would affect.
     """
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    # A cursor here belongs to the tenant's own list, because the combined list's page links lead to `ALL_CUSTOMERS`.
     is_own_only = not visit.spans_customers or bool(listing.given) or bool(listing.cursors)
     if visit.query(_BY) not in {None, "endpoint"}:
         raise bad_filter(_BY, "Use `endpoint`, or omit the parameter.")
@@ -179,6 +180,7 @@ async def _show_groups(visit: PageVisit, listing: ListRequest) -> Response:
 async def show_all_customers(visit: PageVisit) -> Response:
     """Show the dead letters of an organization and its customers. Each row's actions lead to its tenant."""
     listing = ListRequest.read(ALL_CUSTOMERS, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    # On a customer's page, `own_client` acts in the tenant of the user's key, such as the customer's organization.
     client = visit.organization_client if visit.caller.is_organization else visit.own_client
     return await _show_list(visit, client, listing, tenant=ALL_TENANTS)
 

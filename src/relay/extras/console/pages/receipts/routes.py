@@ -62,10 +62,12 @@ async def _watch(visit: PageVisit, selection: Selection, back: str | None) -> Re
 
     def write(watched: TimedSnapshot) -> Iterator[ServerSentEvent]:
         snapshot = watched.snapshot
-        if watched.read_by < joined_at and snapshot.receipt != current:
-            # Browsers share a poller, and it read this result before this browser joined. The next poll sends another.
+        # Browsers share a poller, so its result can be older than `current`. The next poll then sends a newer one.
+        was_read_before_joining = watched.read_by < joined_at
+        if was_read_before_joining and snapshot.receipt != current:
             return
         view = {"event_view": event_view(visit, snapshot, selection, back, is_update=True)}
+        # The page puts this event's HTML into its element with the ID `story`.
         yield ServerSentEvent("story", render("receipts/event_view.html", view))
         if snapshot.receipt.state == "closed":
             yield END
