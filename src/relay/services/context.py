@@ -6,7 +6,8 @@ needs a `Context`, so it cannot skip the rules by accident.
 A caller needs one of the scopes that a use case declares. A portal session also needs `portal=True`.
 
 A customer is restricted if it uses a portal session, or a key under its organization's `restrict_customer_keys`. The
-restrictions apply in every use case. The quota of changes counts only the use cases with `portal=True`.
+restrictions apply in every use case. One of them is a limit on changes per minute, which counts only the use cases with
+`portal=True`.
 
 The `QuorumBarrier` waits until enough standbys have a commit.
 """
@@ -190,7 +191,10 @@ class Context:
 
 @dataclass(frozen=True, slots=True)
 class UseCase(Generic[P, R]):
-    """A service function and the permission that it requires. Calling it raises `ProblemError` on any rejection."""
+    """A service function and the permission that it requires. Calling it raises `ProblemError` on any rejection.
+
+    `needs_space` and `is_repair` decide whether it runs on a full disk. See `command`.
+    """
 
     permission: Permission
     waits_for_quorum: bool
@@ -229,6 +233,7 @@ async def _find_customer_access(client: Client) -> CustomerAccess | None:
     caller = client.caller
     if caller.portal is not None:
         return SESSION
+    # Either the tenant is not a customer, or its organization or an operator is acting for it.
     if caller.organization is None or caller.organization == caller.actors_tenant or Scope.OPERATOR in caller.scopes:
         return None
     credentials = await client.deps.authenticator.credential_cache.cached()  # Authentication has refreshed them.

@@ -405,7 +405,8 @@ def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingP
         return SettingProblem(row.name, _IN_QUOTES)
     if isinstance(error, InvalidConninfo):
         return SettingProblem(row.name, str(error))
-    if row.kind.secret or not row.kind.quotable or "@" in text:
+    may_hold_secret = row.kind.secret or not row.kind.quotable or "@" in text  # As in `user:password@host`.
+    if may_hold_secret:
         return SettingProblem(row.name, f"must be {row.kind.expected}; its value is not shown here")
     detail = f"is {text!r}: it must be {row.kind.expected}"
     if isinstance(error, parsers.InvalidItem) and error.item != text:

@@ -86,7 +86,8 @@ async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[CheckedTe
 def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
     """Report the endpoints' warnings about a deleted source or about operational events.
 
-    No source lists these. The API returns warnings as plain text, so they are recognized by their wording.
+    They are not among any source's warnings. The API returns an endpoint's warnings as plain text, so this function
+    builds the possible texts and looks for them.
     """
     findings = []
     for endpoint in endpoints:

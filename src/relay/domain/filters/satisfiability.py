@@ -4,9 +4,9 @@ The logical operators are multiplied out into alternatives (disjunctive normal f
 simple conditions, which have one operator or one field. It is then checked for each type of value that the `Shape`
 allows.
 
-A comparison changes its result only at its operand. It is therefore enough to run the real matcher on the values at and
-next to the operands: for `{"$gt": 5, "$lt": 3}`, on 3, 5 and the next number after each. Fields and array elements are
-checked recursively.
+All values between two neighboring operands give the same results. It is therefore enough to run the real matcher on the
+lowest value, each operand and the next value after it. For `{"$gt": 5, "$lt": 3}`, those are -infinity, 3, 5 and the
+next number after each. Fields and array elements are checked recursively.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from relay.domain.filters.payload import MISSING
 from relay.domain.filters.times import EARLIEST_TIME, just_after, parse_time
 
 _UNIQUE = "\0"
-"""No filter contains this text, and it sorts before every other character."""
+"""No filter may contain this character. It is also the lowest, so `text + _UNIQUE` is the next string after `text`."""
 
 _LAST_CHARACTER = "\U0010ffff"
 _CHARACTERS_PER_STEP = 16  # Compiling a pattern costs one more step of the work limit for this many characters.
@@ -83,7 +83,7 @@ class Condition(NamedTuple):
 
     @property
     def compares_times(self) -> bool:
-        """Whether the condition compares a time with one of its operands as an instant."""
+        """Whether an operand is a timestamp that the condition compares as an instant, not as text."""
         is_textual = self.is_containment or self.operator in ("$startsWith", "$endsWith")
         return not is_textual and any(map(parse_time, self.operands))
 
@@ -128,14 +128,14 @@ class Solver:
     def _can_be_time(self, conditions: Conditions) -> bool:
         """Return whether some conditions compare times, and some time meets them.
 
-        The other conditions, which test how the time is spelled, are not checked.
+        Conditions that test how the time is spelled are not checked, nor are lists that mix times with other values.
         """
         on_times = [condition for condition in conditions if condition.compares_times]
         if not on_times:
             return False
-        on_instant = [condition for condition in on_times if all(map(parse_time, condition.operands))]
-        texts = (text for condition in on_instant for text in condition.operands)
-        return self._any_meets(_times_to_try(texts), on_instant)
+        with_only_times = [condition for condition in on_times if all(map(parse_time, condition.operands))]
+        times = (time for condition in with_only_times for time in condition.operands)
+        return self._any_meets(_times_to_try(times), with_only_times)
 
     def _can_be_text(self, conditions: Conditions, shape: Text) -> bool:
         """Return whether a string might meet the simple conditions.

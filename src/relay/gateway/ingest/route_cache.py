@@ -50,9 +50,9 @@ class EventRoute(Struct, frozen=True):
         )
 
     async def narrowed_to(self, envelope: Envelope) -> EventRoute:
-        """Return the route without the endpoints that do not accept this event. Requires `rules`.
+        """Return the route without the endpoints that do not accept this event.
 
-        Raises `TooComplex`.
+        Call this only if `rules` is not empty. Raises `TooComplex`.
         """
         event = FilterInput(
             envelope.event_id,
@@ -96,7 +96,8 @@ class RoutingTable:
                 # Clients can send any number of distinct types.
                 self._cache.clear()
             subscribed = self._rules.route(tenant, event_type)
-            # Omit the endpoints that are limited to another source, unless their own filter will reject the event.
+            # Omit the endpoints that are limited to another source. One whose filter also names its source stays, so
+            # that the event counts as filtered out instead of having no route.
             rules = [rule for rule in subscribed if rule.admits(source) or rule.filters_source]
             cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
@@ -111,7 +112,7 @@ class RoutingTable:
         return source in linked
 
     def route_test(self, tenant: str, event_type: str, source: str) -> EventRoute:
-        """Return the route of a source's test, which has only that source's own endpoints."""
+        """Return the route of a source's test event. It goes only to the endpoints that are limited to that source."""
         return EventRoute.to(tuple(rule for rule in self._rules.route(tenant, event_type) if rule.source == source))
 
     def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:

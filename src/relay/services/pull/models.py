@@ -72,7 +72,9 @@ class ReceivedDelivery(ResponseModel):
 
     @classmethod
     def of(cls, pulled: PulledDelivery, token: UUID) -> ReceivedDelivery:
-        own = {name: value for name, value in pulled.forwarded.items() if name in (QUERY_HEADER, ENCODING_HEADER)}
+        relay_headers = {
+            name: value for name, value in pulled.forwarded.items() if name in (QUERY_HEADER, ENCODING_HEADER)
+        }
         return cls(
             delivery_id=str(pulled.id),
             receipt_id=ids.write(ids.RECEIPT, pulled.receipt_id),
@@ -83,7 +85,7 @@ class ReceivedDelivery(ResponseModel):
             lease=str(PullLease(pulled.id, token)),
             payload_base64=b64encode(pulled.payload).decode(),
             content_type=pulled.content_type,
-            headers=vendor_headers(pulled.forwarded.items()) | own,
+            headers=vendor_headers(pulled.forwarded.items()) | relay_headers,
         )
 
 

@@ -214,19 +214,20 @@ class TenantStore:
         """Look customers up by (organization, id or uid), and return those that exist.
 
         An id finds a customer of any organization, so check the result's `organization`.
+
+        One customer's uid can be another's id. The id then wins, unless `uid_first` wrapped the reference.
         """
         texts = {(organization, str(reference)) for organization, reference in wanted}
         rows = await self._database.fetch("find_customers", *zip(*texts, strict=True))
         found: dict[CustomerKey, Customer] = {}
         for organization, reference, tenant, parent, uid in rows:  # `uid` is None unless the reference matched it.
-            # A reference that looks like an id has two keys. `uid_first` gives the one that prefers a match by uid.
+            # Record the match under both forms of the reference. In the wrapped form, a match by uid wins.
             uid_key = (organization, uid_first(reference))
             if uid is not None and parent == organization:
                 found[uid_key] = Customer(tenant, parent, uid)
             else:
                 found.setdefault(uid_key, Customer(tenant, parent))
-            # The other key is the plain text, which finds the customer with that id.
-            if reference == tenant:
+            if reference == tenant:  # In the plain form, a match by id wins.
                 found[organization, reference] = Customer(tenant, parent)
         return {key: found[key] for key in wanted if key in found}
 

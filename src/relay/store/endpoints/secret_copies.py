@@ -3,6 +3,9 @@
 Such a secret is called a copy. The vendor and its handlers may keep using a secret after its source was rotated or
 deleted. A copy is therefore marked with its source's name before the source drops it. It is treated as that source's
 secret until the endpoint gets another one.
+
+`held_sources` returns the sources whose secret an endpoint holds. `is_customers` means that a customer's own key set a
+source's secret.
 """
 
 from __future__ import annotations
@@ -54,10 +57,9 @@ class SecretCopies:
         current = previous = SigningSecret()
         for row in await self._database.fetch("get_endpoint_secrets", endpoint.tenant, endpoint.id):
             secret = readable_secret(self._vault, row["ciphertext"])
-            # Find the sources that have or had this secret. For each, note whether a customer's own key set it.
             sources = held_sources(endpoint.config.url, secret, vendors)
             set_by_customer = {name: vendors[name].is_customers for name in sources}
-            if row["copied_from"]:
+            if row["copied_from"]:  # The mark, which names a source that may no longer have the secret.
                 set_by_customer[row["copied_from"]] = row["is_customers"]
             origins = tuple(SecretOrigin(name, is_customers) for name, is_customers in set_by_customer.items())
             if row["is_current"]:
@@ -87,7 +89,7 @@ class SecretCopies:
             vendors = await self._vendors(tenant)
             async for page in self.pages(tenant):
                 for row in page:
-                    if row["source"] is not None:
+                    if row["source"] is not None:  # The endpoint gets only that source's events.
                         continue
                     sources = held_sources(row["url"], readable_secret(self._vault, row["ciphertext"]), vendors)
                     if not sources:

@@ -40,6 +40,7 @@ _FORBIDDEN = "the webhook is not allowed to post in its channel: restore its acc
 _NO_WEBHOOK = "the webhook is disabled or does not exist: update the endpoint's URL and token, then resume it"
 _NO_CHANNEL = "the channel is archived or deleted: restore it or use another webhook, then resume the endpoint"
 
+# The advice for each response that means "gone": the token, channel or webhook is no longer valid.
 _GONE_BY_STATUS = {401: _BAD_TOKEN, 403: _FORBIDDEN, 404: _NO_WEBHOOK, 410: _NO_CHANNEL}
 _GONE_BY_NAME = {
     "invalid_token": _BAD_TOKEN,

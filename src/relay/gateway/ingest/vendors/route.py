@@ -174,9 +174,9 @@ class VendorHandler(IngestHandler):
 
     def _count(self, source: VendorSource, cause: str) -> None:
         now = self._runtime.now()
-        self._activity.record(source.id, Rejected(1, now, now))
+        self._activity.record(source.id, Rejected(count=1, since=now, until=now))
         if cause not in SCANNER_CAUSES:  # Count separately the requests that no vulnerability scanner would send.
-            self._activity.record(source.id, SignedRejected(1, now, now))
+            self._activity.record(source.id, SignedRejected(count=1, since=now, until=now))
         if source.provider in PROVIDERS:
             self._emit(VendorRequestRejected(source.provider))
 
@@ -290,7 +290,7 @@ def _is_visit(scope: Scope) -> bool:
 
 
 def _url(scope: Scope, source: VendorSource) -> str:
-    """Return the URL that the vendor called. Its origin is slow to build, and is omitted unless it is signed."""
+    """Return the URL that the vendor called. Omit its origin, which is slow to build, unless the vendor signs it."""
     return base_url(scope) + _target(scope) if source.options and source.options.signs_url else _target(scope)
 
 
