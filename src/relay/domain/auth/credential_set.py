@@ -192,7 +192,7 @@ class CredentialSet:
 
     def authenticate(self, presented: PresentedCredentials, now: float) -> Identity | AuthFailure:
         """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""
-        if user := presented.user:
+        if user := presented.user:  # The console has verified this user's single sign-on session.
             if user.tenant not in self.tenants:
                 return _INVALID
             return Identity(user.tenant, USER_SOURCE, USER_ACTOR_PREFIX + user.subject, effective_scopes({user.scope}))
@@ -200,7 +200,7 @@ class CredentialSet:
             return self._authenticate_vendor(presented.vendor)
         if presented.bearer is not None:
             return self._authenticate_bearer(presented.bearer, presented, now)
-        if presented.signed is not None:
+        if presented.signed is not None:  # The signature is already verified.
             source_name, secret_id = presented.signed
             source, _ = self._signing_secrets.get(secret_id) or (None, None)
             if source is None or source.name != source_name:

@@ -422,6 +422,7 @@ class EndpointConfig:
     portal_fields: tuple[str, ...] = ()
     # If not empty, the endpoint receives only events that have one of these channels.
     channels: tuple[str, ...] = ()
+    # The user's own ID for the endpoint in the Svix-compatible API.
     uid: str | None = None
     # The ID that the endpoint had in Svix, if it was imported.
     svix_id: str | None = None

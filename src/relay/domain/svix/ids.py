@@ -21,6 +21,7 @@ _DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 _VALUES = {digit: value for value, digit in enumerate(_DIGITS)}
 _LENGTH = 27
 _NUMBER = re.compile(rf"[0-9A-Za-z]{{{_LENGTH}}}")
+# A tenant ID that Relay generated: `acct_` and a UUID's hexadecimal digits.
 _GENERATED_TENANT = re.compile(rf"{ID_PREFIX}([0-9a-f]{{32}})")
 
 
@@ -59,7 +60,10 @@ def application_id(tenant: str, svix_id: str | None = None) -> str:
 
 
 def customer_references(application: str) -> tuple[str, ...]:
-    """Return the values under which the customer with this application id or uid may be stored, best match first."""
+    """Return the references to try, in order, to find the customer with this application id or uid.
+
+    The first is the text itself. If the text encodes a UUID, the second is the tenant ID with that UUID.
+    """
     derived = decode(APPLICATION, application)
     return (application,) if derived is None else (application, ID_PREFIX + derived.hex)
 

@@ -67,7 +67,10 @@ def capture_unsigned(options: VendorOptions, request: VendorRequest) -> Original
 def capture(
     options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
 ) -> OriginalRequest:
-    """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
+    """Describe a request that `scheme` verified with `secret`.
+
+    `active` has the source's saved secrets. Each can be a list, with one part for each of the user's vendor accounts.
+    """
     # The request may also have valid signatures of the vendor's other schemes.
     verified, recomputable_headers = [], []
     for candidate in options.schemes:
@@ -75,15 +78,14 @@ def capture(
             verified.append(candidate)
             if candidate.can_sign(secret):
                 recomputable_headers.append(candidate.header)
-    # A saved secret can be a list, with a part for each of the vendor's accounts.
     all_parts: list[str] = []
-    account_secrets: list[str] = []  # The parts of the first such list that contains `secret`.
+    account_secrets: list[str] = []  # The parts of the first list that contains `secret`.
     for saved in active:
         parts = options.provider.secret_parts(saved.expose())
         all_parts += parts
         if options.provider.split_secret and not account_secrets and secret in parts:
             account_secrets = parts
-    original = _capture_headers(options, request, recomputable_headers, all_parts)
+    original = _capture_headers(options, request, skipped=recomputable_headers, secrets=all_parts)
     body_signatures = _find_body_signatures(original, request.body, secret)
     opaque_signatures = tuple(
         (name, value) for name, value in original.opaque_signatures if name not in body_signatures
@@ -139,15 +141,17 @@ def _capture_headers(
             opaque_signatures.append((name, value))
         else:
             headers.append((name, value))
-    passed = {*dict(headers), *dict(opaque_signatures), *skipped, *read_tokens(options, request)}
+    # The names of the headers that a handler gets: those kept here, those that Relay computes again, and the vendor's
+    # credentials ("tokens"), which are stored separately and encrypted.
+    passed_on = {*dict(headers), *dict(opaque_signatures), *skipped, *read_tokens(options, request)}
     return OriginalRequest(
         options.provider.name,
         tuple(headers),
         has_omitted_headers=len(headers) + len(opaque_signatures) < len(candidates),
         opaque_signatures=tuple(opaque_signatures),
         body_sha256=hashlib.sha256(request.body).digest() if opaque_signatures else b"",
-        spellings=_unusual_spellings(request, passed.difference(options.spellings)),
-        withheld=_withheld(request, passed),
+        spellings=_unusual_spellings(request, passed_on.difference(options.spellings)),
+        withheld=_withheld(request, passed_on),
     )
 
 
@@ -163,12 +167,12 @@ def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[
     return tuple(unusual)
 
 
-def _withheld(request: VendorRequest, passed: set[str]) -> tuple[str, ...]:
-    """Return the names of the headers that are not `passed` on, apart from those that Relay sets itself.
+def _withheld(request: VendorRequest, passed_on: set[str]) -> tuple[str, ...]:
+    """Return the names of the headers that are not `passed_on`, apart from those that Relay sets itself.
 
     If there are too many, connection headers are dropped from the list first.
     """
-    names = [name for name in request.lowercase_names() - passed - _OF_EVERY_REQUEST if not is_reserved(name)]
+    names = [name for name in request.lowercase_names() - passed_on - _OF_EVERY_REQUEST if not is_reserved(name)]
     names.sort(key=lambda name: (header_kind(name) is HeaderKind.CONNECTION, name))
     return tuple(name[:_MAX_NAME_LENGTH] for name in names[:MAX_WITHHELD])
 

@@ -251,6 +251,7 @@ class ChatDestination:
     headers: tuple[tuple[str, str], ...]
     timeout_seconds: float
     silence_seconds: float
+    """The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer."""
     written: Mapping[str, object] | None = field(default=None, repr=False)
     """The message that a script wrote for one delivery. If None, the default message is sent."""
 

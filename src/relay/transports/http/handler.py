@@ -4,6 +4,8 @@ Such an endpoint is a "handler". It may also have a signature of its own, whose 
 is the vendor's format, the endpoint's secret may be a "copy" of the source's secret. The copy is "orphaned" if its
 source was deleted, and no new source's secret can replace it.
 
+A source is "masked" when Relay builds a request only to display it, as for a sample or a past attempt.
+
 Each header name is sent once. If several of these groups have the same name, the earliest group wins:
 
 1. The vendor's signatures, and the headers that they cover. A header that lists signatures also gets the endpoint's.
@@ -66,7 +68,8 @@ def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:
 def with_source_secrets(destination: Destination) -> Destination:
     """Return the destination with its source's current secret, if its own secret is an outdated copy.
 
-    The stored copy is updated only after the source's secret has changed, so it can lag behind.
+    The stored copy is updated only after the source's secret has changed, so it can lag behind. After an edit by
+    release 0.4.0 or earlier, `is_link_checked` is False. The secret may then be the handler's own, so it is kept.
     """
     source = destination.vendor
     if source is None or source.options is None or source.secret is None or source.secret == destination.secret:
@@ -101,13 +104,13 @@ class Handler:
         return cls(source, destination.oauth2 is not None, user_agent, destination.gets_vendor_query)
 
     def sign(self, claimed: ClaimedDelivery, url: str, headers: Headers, timestamp: int) -> SignedRequest | None:
-        """Return the vendor's request, or None for an endpoint's own test event. Raise `CannotSign`."""
+        """Return the vendor's request, or None for an endpoint's own test event. May raise `CannotSign`."""
         if claimed.source.startswith(EXAMPLE_SOURCE_PREFIX):
             return None
         try:
             return self._sign(claimed, url, headers, timestamp)
         except CannotSign:
-            if self.source.is_masked:  # A sample or a past attempt is shown without the vendor's headers.
+            if self.source.is_masked:  # Display the request without the vendor's headers.
                 return None
             raise
 
@@ -119,7 +122,7 @@ class Handler:
         if source.has_orphaned_copy:
             remedy = "turn off sign_as_vendor" if source.secret else "set the new source's secret"
             raise CannotSign(f"the endpoint has the secret of a deleted source; {remedy}", is_temporary=True)
-        # A masked source builds requests only for display, so any vendor's event is good enough for it.
+        # For display, any vendor's event is good enough. `VENDOR_MARK` identifies one.
         is_from_source = VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)
         if not is_from_source:
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
@@ -166,8 +169,9 @@ class Handler:
         authentication = dict(signed.authentication)
         merged_lists = _with_own_signatures(authentication, headers, signer, signed.body)
         vendor_headers = dict(signed.headers) | authentication | merged_lists
-        # Only the vendor's signatures can replace the endpoint's custom and signature headers.
+        # Relay's default `User-Agent` does not count as a custom header.
         custom_names = {header_key(name) for name, value in custom if value != self.default_user_agent}
+        # Only the vendor's signatures can replace the endpoint's custom and signature headers.
         protected = custom_names | SIGNATURE_HEADERS[signer.profile].difference(_GITHUB_LABELS)
         signature_names = authentication.keys() - self._password_headers()
         for name, value in vendor_headers.items():
