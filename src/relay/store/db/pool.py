@@ -3,8 +3,8 @@
 Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query. A
 connection that is kept instead is called a spare.
 
-When all connections are in use, tenants take turns at them. Except in a tiny pool, a tenant must leave one connection
-for the others, because all of its own queries could be waiting for the same lock.
+When all connections are in use, the waiting tenants are served round-robin. Except in a tiny pool, a tenant's share is
+all connections but one. That one is left for the others, because all of the tenant's queries could wait for one lock.
 """
 
 from __future__ import annotations
@@ -49,15 +49,16 @@ class ConnectionPool:
         self._pool = pool
         self._size = pool.get_max_size()
         self._spares: list[PoolConnectionProxy] = []
-        self._reuses = 0
-        self._callers = 0  # All that are inside `borrow`.
+        self._reuses = 0  # How often a spare was kept since a connection was last requested from asyncpg.
+        self._callers = 0  # The number of tasks inside `borrow`.
         self._queued = 0  # Those that wait for their turn.
         self._acquiring = 0  # Those that wait for asyncpg.
-        self._freed = asyncio.Event()
+        self._freed = asyncio.Event()  # Set when the pool may no longer be full.
         self._turns = FairLock()
         self._is_closing = False
         # Maps each connection in use to its tenant's share: the semaphore that limits that tenant's connections.
         self._borrowed: dict[PoolConnectionProxy, asyncio.Semaphore | None] = {}
+        # By tenant. A share disappears once no caller holds it or waits for it.
         self._shares: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
 
     @property

@@ -178,14 +178,14 @@ class Journal:
         - `lock_timeout` limits each wait for a rate limit's token bucket or for an idempotency key.
         - `rules_mark` is the UUID of the cached rules' version. With it, changes to other tenants' endpoints do not
           make `versions` outdated.
-        - `offer` comes from a dispatcher that is ready to send. A single event's deliveries may be leased to it.
-        - `are_repeats` skips the check for disk space. Set it for the duplicates that `find_repeats` found.
+        - `offer` comes from a dispatcher that is ready to send. The fast path may lease the deliveries to it.
+        - `are_repeats` skips the check for disk space. Set it if `find_repeats` found every event to be a duplicate.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
         """
+        # How long to keep each idempotency key. The shortest is the batch's default, and `_event_options` has the rest.
         lifetimes = [self._lifetime(event.key) if event.key else None for event in group]
-        # The shortest lifetime is the batch's default. `_event_options` passes the others.
         key_seconds = min(
             (seconds for seconds in lifetimes if seconds is not None), default=self._key_retention_seconds
         )
