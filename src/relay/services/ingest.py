@@ -37,6 +37,7 @@ class EndpointTest(RequestModel):
     type: Text | None = Field(None, description="An event type whose catalog example to send instead of `relay.test`.")
 
 
+# `confirms_itself`: the publisher already waits for the replicas to confirm the write.
 @command(Scope.INGEST, confirms_itself=True, on_full_disk=True)
 async def publish(ctx: Context, event: NewEvent) -> Idempotent[EventAccepted]:
     return await ctx.deps.publisher.publish(ctx.caller, event)

@@ -1,7 +1,7 @@
 """Describe a change that shortens an endpoint's retries, or that sets a retry limit which is never reached.
 
-A `RetryWarning` describes the retries `before` and `after` the change. Both have a number of attempts and a duration
-for most events (`usual`), and another for vendors' events (`of_vendors`), which can have their own policy.
+A `RetryWarning` describes the retries `before` and `after` the change, as a number of attempts and a duration. It does
+so for most events (`usual`), and separately for vendors' events (`of_vendors`), which can have their own policy.
 
 `ended_by` names the limit that ends the retries first. `unused` names a limit that the request set but that is never
 reached. It is "retry" if the endpoint's maximum age cuts off a retry policy that the request extended.
@@ -34,7 +34,8 @@ def describe_retries(warning: RetryWarning | None, *, with_flags: bool = False) 
     if warning is None:
         return []
     before, after = warning.before, warning.after
-    if after.usual.attempts == after.of_vendors.attempts == 1 and warning.advice is None:
+    has_no_retries = after.usual.attempts == after.of_vendors.attempts == 1
+    if has_no_retries and warning.advice is None:  # A user who turns retries off on purpose gets no advice.
         longest = max(before.usual.seconds, before.of_vendors.seconds)
         if longest:
             return [f"Retries are off: a delivery gets one attempt instead of retries for {_duration(longest)}."]

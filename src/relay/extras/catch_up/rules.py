@@ -101,7 +101,9 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
 
 
 def timed_out_before_move(missed: Sequence[MissedEvent], url_of: Callable[[MissedEvent], str]) -> list[MissedEvent]:
-    """Return the events that timed out at the handler itself, which usually finishes after GitHub stops waiting.
+    """Return the events that timed out while the webhook still pointed at the handler.
+
+    These are not redelivered, because a handler usually finishes its work after GitHub stops waiting.
 
     `missed` has one webhook's events, oldest first. `url_of` asks GitHub where an event was sent, which costs a
     request, so a binary search finds the first event after the move. An unknown URL counts as Relay's, because a

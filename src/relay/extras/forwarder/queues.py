@@ -106,10 +106,10 @@ def _sqs(url: str, environ: Mapping[str, str]) -> Queue:
     origin = environ.get(variable) or regional_origin("sqs", queue.region, HostVariant(fips, dual_stack))
     if not re.fullmatch(r"https?://[^/?#@]+/?", origin) or isinstance(parse_url(origin), EgressRejection):
         raise ValueError(f"{variable} must have the form https://HOST:PORT")
-    return SqsQueue(queue, origin.rstrip("/"), _aws_keys(environ))
+    return SqsQueue(queue, origin.rstrip("/"), _sqs_key_source(environ))
 
 
-def _aws_keys(environ: Mapping[str, str]) -> KeySource:
+def _sqs_key_source(environ: Mapping[str, str]) -> KeySource:
     if key := _aws_key(environ, "SQS"):
         return StaticKey(key)
     return CachedKey(lambda attempt: identity.load_key(timeout=attempt.remaining_seconds), OWN_KEY_SECONDS)

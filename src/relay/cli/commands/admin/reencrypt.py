@@ -1,6 +1,10 @@
 """`relay admin reencrypt`: re-encrypt stored secrets with the newest key.
 
 Without --give-up, the exit code is 0 only if every secret in use can be decrypted.
+
+In the result, `unreadable` lists the endpoints and sources ("users") whose secrets no key can decrypt. `unused` counts
+the unreadable secrets that have no user. `lost` counts the missing keys that still prevent startup, and `given_up`
+those that no longer do.
 """
 
 from __future__ import annotations

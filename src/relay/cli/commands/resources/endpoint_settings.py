@@ -208,7 +208,10 @@ def _warn_of_resets(
 
 
 def _mask_given_secret(response: EndpointCreated | SecretRotated, given: str | None, streams: Streams) -> None:
-    """Mask a secret that the user supplied, to keep it out of terminals and logs."""
+    """Mask a secret that the user supplied, to keep it out of terminals and logs.
+
+    For a key pair, the response shows only the public key, so it needs no mask.
+    """
     if given is not None and not response.get("public_key"):
         streams.note("The secret is hidden because you supplied it.")
         response["secret"] = "***"  # noqa: S105 - a mask
@@ -336,6 +339,6 @@ def rotate_secret(
         )
     _mask_given_secret(rotated, given_secret, streams)
     show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
-    # For other signature profiles, `check_single_signature` has already printed the only warning.
+    # Unless the profile is one of these two, `check_single_signature` has already printed the only warning.
     if current["signature"] in ("stripe", "github"):
         streams.warn(*rotated.get("warnings", ()))

@@ -104,10 +104,10 @@ def text(report: BenchReport) -> str:
         f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {count_of(shape.endpoints, 'endpoint')}"
         f" by {dispatchers}"
     )
+    busy_cores = drain.rate * drain.machine_us / 1e6  # Seconds of CPU time per second.
     cpu_summary = (
         f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs of CPU time per delivery; "
-        f"{drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy while draining the "
-        "backlog"
+        f"{busy_cores:.1f} of {report.cores} cores were busy while draining the backlog"
     )
     lines = [
         title,

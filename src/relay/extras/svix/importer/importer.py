@@ -3,7 +3,8 @@
 Here, `source` is the Svix organization, and `target` is Relay. An original is an item in Svix, and its copy is the item
 in Relay with the same key (id or name). An import compares the two, and writes only the differences.
 
-Relay keeps a record for each imported copy. An application's record has a label that identifies its source. One source
+A `Copies` holds one list, such as an application's endpoints, by key: `originals` in Svix, `items` in Relay, and
+`records` for the items that were imported. An application's record has a label that identifies its source. One source
 can have several labels over time, as the `sources` module explains.
 
 A leftover is a copy whose original was deleted. It must come from this source, be missing from a complete list, and not
@@ -112,7 +113,7 @@ class Importer:
         if not from_source:
             self._pause_similar(applications, similar_applications(label, labels))
         deleted = self._deleted_in_svix(applications, from_source)
-        applications.release_uids(from_source)
+        applications.release_uids(from_source)  # Clear any uid that now belongs to another application in Svix.
         for key in deleted:
             # Relabel a leftover now. Its old label is recognized only while other applications still have it.
             applications.finish(key, source=label)
@@ -139,7 +140,10 @@ class Importer:
                     self.report.problems.append(item)
 
     def _copy(self, copies: Copies, key: str, read: Callable[[Json], Json], **facts: object) -> None:
-        """Create or update an event type or an application. `read` selects its fields, and `facts` go in its record."""
+        """Create or update an event type or an application. `read` selects its fields, and `facts` go in its record.
+
+        The item is skipped if Relay rejects it, or if its copy is protected because a user edited it.
+        """
         item = Item(copies.kind, key)
         wanted = read(copies.originals[key])
         try:

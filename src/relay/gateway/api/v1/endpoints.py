@@ -173,7 +173,8 @@ async def preview_endpoint(client: ApiClient, endpoint_id: EndpointId, body: End
 async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Response:
     """Delete an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
     warnings = await endpoint_removal_warnings(client, endpoint_id)
-    return removed(warnings, BackgroundTask(await service.remove_endpoint(client, endpoint_id)))
+    dead_letter_pending = await service.remove_endpoint(client, endpoint_id)  # A slow step, to run after responding.
+    return removed(warnings, BackgroundTask(dead_letter_pending))
 
 
 @router.operation(
