@@ -105,7 +105,7 @@ class DiskSpace:
 
     @property
     def keeps_attempt_history(self) -> bool:
-        """Whether responses and retried attempts still fit. They may take a quarter of the reserve."""
+        """Whether there is space to record responses and retried attempts. They may take a quarter of the reserve."""
         return self.free - self.backlog >= self.reserve * 3 // 4
 
     def admits(self, size: int) -> bool:

@@ -115,18 +115,21 @@ def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited
         BacklogLimit.ENDPOINT_CONCURRENCY: backlog.max_in_flight,
         BacklogLimit.DISPATCHER_CAPACITY: workers.slots,
     }[limit]
-    is_ongoing = previous is not None and (previous.limit, previous.value) == (limit, limit_value)
-    failure_share = MAX_ONGOING_FAILURE_SHARE if is_ongoing else MAX_FAILURE_SHARE
-    is_failing = backlog.recent_failures > failure_share * sends_per_second * FAILURE_WINDOW_SECONDS
+    has_notice = previous is not None and (previous.limit, previous.value) == (limit, limit_value)
+
+    # Raising the limit does not help if the receiver fails, claims have stopped, or the backlog drains soon anyway.
+    max_failure_share = MAX_ONGOING_FAILURE_SHARE if has_notice else MAX_FAILURE_SHARE
+    is_failing = backlog.recent_failures > max_failure_share * sends_per_second * FAILURE_WINDOW_SECONDS
     expected_claim_interval = max(1 / sends_per_second, backlog.lease_seconds)
     is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + expected_claim_interval
     arrival_seconds = max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
     arrivals_per_second = size / arrival_seconds
     is_growing = arrivals_per_second > sends_per_second and backlog.newest_seconds < MIN_WAIT_SECONDS
-    min_drain_seconds = MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS
+    min_drain_seconds = MIN_DRAIN_SECONDS if is_growing or has_notice else MIN_SHRINKING_DRAIN_SECONDS
     drains_soon = size / sends_per_second < min_drain_seconds
     if is_failing or is_stalled or drains_soon:
         return None
+
     remedies = [
         _remedy(limit, backlog, workers, target=target)
         for target in _target_rates(backlog, arrivals_per_second, sends_per_second)
@@ -193,6 +196,7 @@ def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
     dispatcher_utilization = sending_share * workers.leased / (workers.count * workers.slots * 3 / 4)
     if not backlog.leased or max(endpoint_utilization, dispatcher_utilization) < BUSY:
         return None
+    # `slots < ceiling` means that `max_in_flight`, and not the worker's size, limits the endpoint.
     if slots < ceiling and endpoint_utilization >= min(dispatcher_utilization, FULL):
         return BacklogLimit.ENDPOINT_CONCURRENCY
     return BacklogLimit.DISPATCHER_CAPACITY

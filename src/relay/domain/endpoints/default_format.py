@@ -47,7 +47,8 @@ def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is
     usable = {name: value for name, value in defaults.items() if name not in FORMAT_FIELDS}
     if is_webhook and not _is_handler(given):
         inherited_format: dict[str, Any] = {}
-        for name in reversed(FORMAT_FIELDS):  # `hmac` comes last, because it can sign the other two.
+        # In reverse, the two headers are decided before `hmac`, which can sign them.
+        for name in reversed(FORMAT_FIELDS):
             if defaults.get(name) and _fits(inherited_format | {name: defaults[name]}, given):
                 inherited_format[name] = defaults[name]
         usable |= inherited_format
@@ -66,13 +67,14 @@ def _is_handler(given: Mapping[str, Any]) -> bool:
 
 def _fits(format_fields: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
     """Return whether these format fields work with the endpoint's own signature profile and secret."""
-    profile = next((known for known in SignatureProfile if known == given.get("signature")), SignatureProfile.NONE)
+    requested = given.get("signature")
+    profile = next((known for known in SignatureProfile if known == requested), SignatureProfile.NONE)
     if profile is SignatureProfile.NONE:
         return True
     try:
         check_format(EndpointConfig("", "", signature=profile, **format_fields))
-        # The Svix API has no field that turns `hmac` off, so an endpoint skips an `hmac` that its secret cannot sign.
-        # With any other profile, the endpoint inherits it, and such a secret is an error.
+        # The given secret may not work with the default `hmac`. A Svix endpoint then skips that `hmac`, because the
+        # Svix API has no field that turns it off. Any other endpoint inherits it, and its secret is an error.
         if profile is SignatureProfile.SVIX and "hmac" in format_fields and given.get("secret"):
             check_imported_secret(profile, format_fields["hmac"], given["secret"])
     except (InvalidOption, InvalidSecret):

@@ -57,6 +57,7 @@ def find_conflicts(config: EndpointConfig, options: VendorOptions | None, secret
         endpoint_headers = (
             custom_headers if signature_cannot_conflict else custom_headers | SIGNATURE_HEADERS[config.signature]
         )
+        # A header with the vendor's password is not a conflict: the endpoint's own header takes priority over it.
         if scheme.header in endpoint_headers and not isinstance(scheme, Password):
             conflicts.append(f"the vendor's {scheme.header} header conflicts with the endpoint's own")
     return conflicts

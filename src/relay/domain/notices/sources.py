@@ -37,20 +37,21 @@ def sends_unsigned(source: WatchedSource) -> bool:
     provider = PROVIDERS.get(source.provider or "")
     if provider is None or source.unsigned_events < MIN_REJECTED:
         return False
-    return any(place.startswith("header:") for place in provider.ids)
+    return any(id_location.startswith("header:") for id_location in provider.ids)
 
 
 def rejected_in_a_row(source: WatchedSource, now: datetime) -> RequestCount | None:
     """Return the requests that a source has rejected since it last accepted one, if they are a problem."""
-    # `signed` counts the rejected requests that no scanner would send, and `rejected` counts all of them.
+    # There are two streaks. `signed` counts the rejected requests that no scanner would send, and `rejected` counts all
+    # of them. The second is considered only under the conditions of `UNSIGNED_TIME`.
     candidates: list[RequestCount | None] = [source.signed]
     misses_events = source.is_overdue or sends_unsigned(source)
     if misses_events and source.rejected and source.rejected.until >= source.rejected.since + UNSIGNED_TIME:
         candidates.append(source.rejected)
-    # `source.rejection` explains the last rejection. It is None if the cause is known to be fixed.
+    is_cause_fixed = source.rejection is None  # `rejection` has the last cause, unless that is known to be fixed.
     for streak in candidates:
         is_current = streak is not None and streak.since > quiet_since(source) and streak.until > now - MEMORY_TIME
-        if streak and is_current and streak.count >= MIN_REJECTED and source.rejection is not None:
+        if streak and is_current and streak.count >= MIN_REJECTED and not is_cause_fixed:
             return streak
     return None
 
@@ -92,7 +93,7 @@ def find_lost_handler(source: WatchedSource, delay: timedelta, event_lifetime: t
     lost = lost_types(source.routing).values()
     if not lost:
         return None
-    since = min(seen.missed_since or seen.at for seen in lost)
-    latest = max(seen.at for seen in lost)
+    since = min(event_type.missed_since or event_type.at for event_type in lost)
+    latest = max(event_type.at for event_type in lost)
     expires_at = None if event_lifetime is None else since + event_lifetime
     return Problem(Kind.UNROUTED_EVENTS, since, delay, latest=latest, grew_at=latest, expires_at=expires_at)

@@ -69,7 +69,7 @@ def readable_payload(
 
 def read_value(request: VendorRequest, place: Place) -> bytes:
     """Return the value of a header, query parameter or body field. A form's field has the same text as in a filter."""
-    if isinstance(place, TypeField) and is_form(request):
+    if isinstance(place, TypeField) and is_form(request):  # A `TypeField` is a path to a field of the body.
         return _read_form_value(request, place) or request.read_bytes(place)
     return request.read_bytes(place)
 
