@@ -23,7 +23,7 @@ from relay.extras.catch_up.rules import MissedEvent, Selection, select_missed, t
 if TYPE_CHECKING:
     from relay.api_responses import ReceiptPage, ReceiptShown, SourceShown
 
-_FIRST_BATCH, _BATCH = 3, 50
+_FIRST_BATCH_SIZE, _BATCH_SIZE = 3, 50
 _FIRST_POLL_SECONDS, _MAX_POLL_SECONDS = 0.25, 5.0
 
 _GRACE_TIMEOUTS, _MAX_GRACE_SECONDS = 6, 180.0
@@ -128,7 +128,7 @@ class CatchUp:
         self, missed: Sequence[Redelivery], timeout: float, grace: float, on_request: Callable[[], None]
     ) -> bool:
         """Request the events in batches. Return False if that stopped early, because none was arriving."""
-        size = _FIRST_BATCH
+        size = _FIRST_BATCH_SIZE
         while batch := having(missed, Result.NOT_REQUESTED)[:size]:
             is_arriving = (
                 self._send(batch, timeout, on_request)
@@ -137,7 +137,7 @@ class CatchUp:
             )
             if not is_arriving:
                 return False
-            size = _BATCH
+            size = _BATCH_SIZE
         return True
 
     def _probe(self, missed: Sequence[Redelivery], timeout: float, on_request: Callable[[], None]) -> bool:

@@ -38,6 +38,8 @@ PAGE_SIZE = 25
 
 _MAX_FIELDS = 50
 _OPTIONAL_PARTS = ("header", "background", "font")
+"""The parts of the portal that a link can turn off, as in `?without=header,font`."""
+
 _CHANGE_PERMISSION = Permission(Scope.ADMIN, portal=True)
 
 
@@ -68,7 +70,8 @@ class Visit:
     def page_links(self, next_cursor: str | None) -> dict[str, str | None]:
         """Return the URLs of this list's first and next pages.
 
-        A search can stop before its page is full. The browser then loads `rest` to fill that page.
+        A search can stop before its page is full. The browser then fills that page from the URL under "rest", whose
+        `resume` parameter says where the search continues.
         """
         path, params = self.request.url.path, self.request.query_params
         filters = {name: value for name, value in params.items() if value}

@@ -53,12 +53,15 @@ async def validate_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
 
 async def validate_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the latest configuration, within the rules for the caller."""
-    current, allowed = endpoint.config, await access.allowed_transports(ctx)
+    current = endpoint.config
+    # The caller can change an endpoint's destination only if it may set up endpoints of that transport.
+    allowed = await access.allowed_transports(ctx)
     if body.url is not None and body.url != current.url and MASK not in body.url:
         access.require_transport(allowed, current.transport, "url")
         if ctx.is_restricted:
             validation.validate_url(ctx, current.transport, body.url, public_only=True)
-    # Accepting an unchanged secret would confirm a guess of the organization's password.
+    # Any unmasked secret needs that permission. Otherwise, a secret would be accepted only if it were unchanged, which
+    # would confirm a guess of the organization's password.
     for name in access.with_real_secrets(body):
         access.require_transport(allowed, current.transport, name)
     change = validation.validate_change(ctx, current.transport, body)
@@ -68,8 +71,8 @@ async def validate_change(ctx: Context, endpoint: Endpoint, body: EndpointChange
 
     def apply(old: EndpointConfig) -> EndpointConfig:
         new = _changed_by_caller(ctx, old, change, body)
-        if changed := access.destination_changes(old, new):
-            access.require_transport(allowed, new.transport, changed[0])
+        if changed_fields := access.destination_changes(old, new):
+            access.require_transport(allowed, new.transport, field=changed_fields[0])
             access.check_operator_fields(ctx, new)
             if ctx.customer_access is not None:
                 access.require_resent_credentials(new, body)

@@ -1,9 +1,9 @@
 """Choose the recent events on which a preview, a filter test or a script test runs.
 
+An endpoint's `Rule` is its event types, source, channels and filter.
+
 The search starts with a window of the tenant's newest events. Busy types can fill that window, so if it is full, the
 rule's types are also looked up one by one. A preview's sample takes turns among types, so that it includes rare ones.
-
-An endpoint's `Rule` is its event types, source, channels and filter.
 """
 
 from __future__ import annotations
@@ -73,12 +73,13 @@ class Sampler:
             groups = _sample_groups(old_events)
         else:
             new_events = await self._subscribed(new_rule, limit)
-            lost = _without(old_events, new_events)
-            gained = _without(new_events, old_events)
+            only_old = _without(old_events, new_events)
+            only_new = _without(new_events, old_events)
             groups = []
-            for events in (old_events, lost, new_events, gained):
+            for events in (old_events, only_old, new_events, only_new):
                 groups += _sample_groups(events)
-        # If the rule looks at more than the type, other events of the same types may crowd out the endpoint's own.
+        # Add events that were routed to the endpoint. If its rule checks more than the type, events that it rejects
+        # could otherwise fill the sample.
         if old_rule.reads_event or self.may_miss_types:
             groups.append(await self._samples.of_endpoint(old_rule.endpoint_id, limit))
         # One more than the limit lets the caller notice that the sample is truncated.
@@ -145,7 +146,7 @@ class Sampler:
 
 
 def _matching_types(rule: Rule, types: Iterable[str]) -> set[str]:
-    rules = RuleSet(0, [rule])
+    rules = RuleSet(version=0, rules=[rule])
     return {event_type for event_type in set(types) if rules.route(rule.tenant, event_type)}
 
 

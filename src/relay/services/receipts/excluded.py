@@ -104,7 +104,8 @@ async def _read_content(ctx: Context, receipt: ReceiptView) -> FilterInput | Non
 
 def _find_cause(receipt: ReceiptView, endpoint: ExcludedEndpoint, content: FilterInput | None) -> _Cause:
     """Return why the endpoint did not get the event. Facts recorded at its arrival override today's settings."""
-    if receipt.is_test and endpoint.rule.source != receipt.source:
+    is_linked_to_source = endpoint.rule.source == receipt.source
+    if receipt.is_test and not is_linked_to_source:
         return _TEST
     if is_notice(receipt.type, receipt.source):
         return _NOTICE

@@ -114,9 +114,9 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     if are_contradictory(params.state, params.consumer, params.delivery_state):
         raise bad_filter("state", "Events that were not sent have no delivery. Omit the endpoint and delivery filters.")
     is_open = None  # Both open and closed receipts.
-    if params.state not in (None, "not_sent"):
-        is_open = params.state not in ("closed", "delivered")
-    if is_open is None and params.delivery_state in OPEN_STATES:
+    if params.state in ("closed", "delivered"):
+        is_open = False
+    elif params.state in ("open", "failed", "pending") or params.delivery_state in OPEN_STATES:
         is_open = True
     matching = ReceiptFilter(
         open=is_open,
@@ -188,12 +188,13 @@ async def _search_page(
     cursors = ctx.deps.search_cursors
     paginator = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
     start = SearchPosition() if params.cursor is None else paginator.read_cursor(params.cursor)
+    # If the text is a receipt's or a delivery's ID, that event matches too.
     searched_id = uuid_in(params.search.strip())
     within = tenant if isinstance(tenant, str) else tenant.organization
     located = None if searched_id is None else await ctx.deps.store(HistoryReader).lookup.by_id(within, searched_id)
     wanted = Query(tenant, params.search, matching, None if located is None else located.id)
     page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
-    searched_to = params.since
+    searched_to = params.since  # How far back the search has read. A finished search has covered the whole period.
     if page.next is not None:
         # The position is a receipt ID, which encodes a time.
         lowest_id = min(page.next.searched_to, ids.first_at(ctx.deps.runtime.now()))

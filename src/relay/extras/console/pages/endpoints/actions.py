@@ -174,7 +174,7 @@ def _rotation_effects(endpoint: EndpointShown, now: datetime) -> Iterator[str]:
         yield "Unless you enter your own, Relay generates a new secret. It is shown once, on the next page."
     if endpoint.signature == "github":
         yield "The old secret stops signing the github format immediately, because it allows only one signature."
-    if endpoint.rotation_warning:
+    if endpoint.rotation_warning:  # The `hmac` header holds only one signature. This warning replaces the rest.
         yield endpoint.rotation_warning
         return
     if endpoint.hmac:
@@ -221,6 +221,8 @@ def show_secret(
 
     `until` is when the previous secret expires. `harm` is a saved change's harmful effect on recent events.
     """
+    # The github format has only one signature, so the previous secret stops signing at once, unless `hmac` uses it.
+    has_no_overlap = endpoint.signature == "github" and not endpoint.hmac
     return visit.page(
         "endpoints/secret.html",
         title=title,
@@ -229,7 +231,7 @@ def show_secret(
         secret=secret,
         impact=harm,
         snippets=[] if endpoint.sign_as_vendor else endpoint_snippets(endpoint, secret),
-        until=None if endpoint.signature == "github" and not endpoint.hmac else until,
+        until=None if has_no_overlap else until,
     )
 
 
@@ -304,8 +306,8 @@ def backlog_warning(backlog: int) -> str:
 
 
 async def remove(visit: PageVisit) -> Response:
-    clean_up = await remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    await clean_up()
+    move_backlog_to_dead_letters = await remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    await move_backlog_to_dead_letters()
     return visit.redirect_with_flash(PATH, "endpoint_removed")
 
 

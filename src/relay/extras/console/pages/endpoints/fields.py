@@ -63,13 +63,10 @@ It differs from `MASK` so that a newly entered URL is never mistaken for the unc
 """
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
-_URL_CREDENTIALS = re.compile(
-    rf"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?:{_AFTER_CHAT_SCHEME})[^/:]*[/:].+", re.IGNORECASE
-)
-"""Matches credentials in a URL: a user and password, or a token next to a chat ID. Such URLs are rejected.
-
-Examples are `user:password` in `https://user:password@host`, and `token/42` in `telegram://token/42`.
-"""
+_USERINFO = r"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)"  # `user:password` in `https://user:password@host`.
+_TOKEN_AND_CHAT_ID = rf"(?:{_AFTER_CHAT_SCHEME})[^/:]*[/:].+"  # `token/42` in `telegram://token/42`.
+_URL_CREDENTIALS = re.compile(f"{_USERINFO}|{_TOKEN_AND_CHAT_ID}", re.IGNORECASE)
+"""Matches credentials in a URL. Such URLs are rejected."""
 
 _HEADER_NAME_END = re.compile(r"[\s=]")
 # A decimal number of bounded length, such as `5`, `-0.25` or `1e-05`.
@@ -96,7 +93,8 @@ def option_fields(driver: TransportDriver, defaults: settings.Defaults, *, is_ne
     """Yield the controls of the options that the transport supports."""
     for option in OPTIONS:
         if _is_offered(option, driver):
-            # In an existing endpoint, an empty field means null, which can differ from the default.
+            # In an existing endpoint, an empty field means null, which can differ from the default. A pull endpoint is
+            # the exception: it gets the default `max_age_seconds` instead of null.
             value_if_empty = defaults.values[option.name] if is_new or driver.is_pulled else None
             text_if_empty = defaults.text(option, value_if_empty)
             menu = [(value, settings.option_text(option, value)) for value in _choices(option, driver)]
@@ -204,11 +202,12 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     headers, errors = _headers(form)
     if headers:
         body["headers"] = headers
-    retry, retry_errors = _retry(form, {})
+    retry, retry_errors = _retry(form, before={})
     if retry is not None:
         body["retry"] = retry
     advanced, advanced_errors = advanced_fields.edited_body(form, {}, {})
-    body |= advanced | _credentials(form, {}) | _source_fields(form, {}) | hmac_fields.edited_body(form, None)
+    body |= advanced | _credentials(form, before={}) | _source_fields(form, before={})
+    body |= hmac_fields.edited_body(form, None)
     chat, chat_errors = _chat_fields(form)
     errors |= retry_errors | advanced_errors | url_error(form) | _duration_errors(form) | chat_errors
     return body | chat, errors
