@@ -36,14 +36,15 @@ A tenant that uses little of this memory may go somewhat beyond the limit: see `
 
 ARRIVED_BODY = "relay.body"
 """The ASGI scope's key for a body that arrived completely before the application was called."""
+
 ABORT_RESPONSE = "relay.abort"
 """An ASGI extension of Relay's server. It drops the connection, so that the client sees an incomplete response."""
 
 WHOLE_RESPONSE = "relay.response"
 """An ASGI extension of Relay's server, which saves the ingest routes most of the protocol's overhead.
 
-If a request's body arrived before the application was called, the scope has it under `ARRIVED_BODY`. The application
-may then send one `WHOLE_RESPONSE` message, whose `response` is an `HttpResponse`.
+If the scope has `ARRIVED_BODY`, the application may send one `WHOLE_RESPONSE` message, whose `response` is an
+`HttpResponse`.
 """
 
 HALF_CLOSED = "relay.half_closed"
@@ -185,7 +186,7 @@ class RequestBody:
                 budget.release(reserved, self.tenant)
 
     def _release(self, size: int) -> None:
-        """Stop counting `size` bytes toward the connection's memory. This applies only to a body with a spool."""
+        """If the body has a spool, stop counting `size` spooled or discarded bytes toward the connection's memory."""
         if self.spool is not None and self.account is not None:
             self.account.release(size)
 

@@ -32,7 +32,8 @@ class InFlightDelivery:
     """A claimed delivery that is being sent. Times are monotonic seconds.
 
     `requested_at` and `claimed_at` are the start and end of the claim query. `lease_ends_at` is the earliest time at
-    which the lease can expire. `started_at` and `trace_entropy` are set when the send starts.
+    which the lease can expire. `started_at` is set when the send starts. So is `trace_entropy`, the random bytes for
+    the request's trace context.
     """
 
     __slots__ = (
@@ -60,7 +61,7 @@ class InFlightDelivery:
     ) -> None:
         self.claimed = claimed
         self.endpoint = endpoint
-        # Marks among the forwarded headers select another retry policy for a vendor's event or a source's test event.
+        # A vendor's event and a source's test event have their own retry policies. Their stored headers identify them.
         self.retry = event_policy(endpoint.retry, claimed.forwarded) if claimed.forwarded else endpoint.retry
         # Only an endpoint that is linked to a vendor source has a `test_retry` policy.
         if endpoint.test_retry is not None and self.is_handler_test:

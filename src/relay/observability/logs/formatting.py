@@ -262,7 +262,7 @@ def _is_ours(record: logging.LogRecord) -> bool:
 
 
 def _event_and_fields(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
-    """Return a record's event name, and the fields that come from its message. Only a library's record has one."""
+    """Return a record's event name and fields. Relay's message is the event name, and a library's is a field."""
     if _is_ours(record):
         return record.getMessage(), {}
     return LIBRARY_MESSAGE, {"message": record.getMessage()}

@@ -164,7 +164,7 @@ class QuorumConfirmer:
 
     async def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         appended_at = self._runtime.monotonic()
-        # PostgreSQL's timeline changes in a failover, which may lose the commit. A result that needs no wait has 0.
+        # PostgreSQL's timeline changes in a failover, which may lose the commit. It is 0 if nothing needs a wait.
         timeline = max((result.timeline for result in appended), default=0)
         try:
             confirmed = await self._barrier.confirmed(timeline or None)

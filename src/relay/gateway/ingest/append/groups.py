@@ -179,9 +179,9 @@ def select_events(
             count += 1
             continue
         _distinguish_source(submission, routes, credentials)
-        key_scope = submission.scoped_key
-        if key_scope is not None and key_scope in by_key:
-            by_key[key_scope].followers.append(submission)
+        scoped_key = submission.scoped_key
+        if scoped_key is not None and scoped_key in by_key:
+            by_key[scoped_key].followers.append(submission)
             count += 1
             continue
         route = _route(submission, routes)
@@ -194,12 +194,13 @@ def select_events(
         size += len(submission.envelope.payload)
         is_too_large = rows > MAX_ROWS or size > MAX_BYTES
         must_split = events and is_too_large and _can_split(events[-1].submission, submission, rows, size)
-        if must_split or (events and len(events) == max_group_size):
+        is_full = events and len(events) == max_group_size
+        if must_split or is_full:
             break
         events.append(RoutedEvent(submission, route, []))
         count += 1
-        if key_scope is not None:
-            by_key[key_scope] = events[-1]
+        if scoped_key is not None:
+            by_key[scoped_key] = events[-1]
     # Dequeue last, so that an exception above loses no submission.
     return Selection(events, _without(queue.take(count), rejected), missing_endpoint, rejected)
 
