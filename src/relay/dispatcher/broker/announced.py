@@ -92,7 +92,7 @@ class AnnouncementTracker:
         if tracked:
             self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, holder, tracked)
             self._shares.add(holder, len(tracked))
-        elif queue.rows and previous is None:
+        elif queue.rows and previous is None:  # The endpoint is starved.
             standing_has_space = self._shares.free(holder.standing) > 0
             self._starved.add(holder if standing_has_space else holder.standing)
         return [delivery for delivery, _ in to_announce]
@@ -103,13 +103,15 @@ class AnnouncementTracker:
     def _queue_limit(self, holder: CapacityHolder) -> int:
         """Return how many unclaimed delivery ids one endpoint may have in the broker, given what the others have."""
         headroom = self._shares.headroom(holder)
-        # Half of a tenant's share is kept for its endpoints that have no announcement yet, so that slow endpoints with
-        # large backlogs cannot crowd them out. One endpoint may take up to half of the free space in the other half.
-        # The share is `held + headroom`, so that free space is `(headroom - held) / 2`.
         held = self._shares.held(holder)
-        return min(headroom, max(1, (headroom - held) // 4))
+        share = held + headroom
+        # Half of a tenant's share is kept for its endpoints that have no announcement yet, so that slow endpoints with
+        # large backlogs cannot crowd them out. One endpoint may take half of the remaining free space, or at least one.
+        free_for_backlogs = share // 2 - held
+        return min(headroom, max(1, free_for_backlogs // 2))
 
     def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
+        """Stop tracking an endpoint, and give its ids back to its holder's share. Return its record, if it had one."""
         known = self._queues.pop(endpoint, None)
         if known is not None:
             self._shares.add(known.holder, -len(known.rows))

@@ -23,7 +23,7 @@ MAX_SUSPENDED_SECONDS = 50.0
 
 
 class WorkPoller:
-    """The loop that tracks which other loops are idle. None is idle while the poller is not running."""
+    """The loop that tracks which other loops are idle. It suspends them only while it is running."""
 
     def __init__(
         self, store: PendingWork, *, poll_seconds: float = INTERVAL_SECONDS, runtime: Runtime, emit: Listener
@@ -47,9 +47,9 @@ class WorkPoller:
             self._suspensions.pop(loop).cancel()
 
     async def run(self) -> None:
-        loop = MaintenanceLoop(Loop.POLLER, self._poll, self._interval, MAX_INTERVAL_SECONDS)
+        own_loop = MaintenanceLoop(Loop.POLLER, self._poll, self._interval, MAX_INTERVAL_SECONDS)
         try:
-            await loop.run(self._runtime, self._emit)
+            await own_loop.run(self._runtime, self._emit)
         finally:
             self._resume_all()
 

@@ -88,7 +88,8 @@ class OutboundRequest:
     body: bytes = field(repr=False)
     # The time limit for the whole attempt, including DNS resolution.
     timeout_seconds: float
-    # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
+    # The endpoint's own timeout, or 0 if it has none. If it is longer, it replaces the default limit on the time
+    # without any data (the read timeout).
     silence_seconds: float = 0.0
     options: RequestOptions | None = None
     # Whether only public addresses are allowed, whatever the operator permits, because a customer chose the URL.

@@ -58,10 +58,12 @@ class CapacityHolder(NamedTuple):
 def headroom(free: int, held: int, reserve: int, few: int) -> int:
     """Return how many of a pool's `free` units a holder may add to the `held` ones.
 
-    It may take another while more than `reserve * min(held / few, 1)` are free.
+    The number that it must leave free grows with each unit that it holds, and reaches `reserve` at `few` units. That
+    is, it may take another while `free > reserve * min(held / few, 1)`.
     """
     outside_reserve = free - reserve
-    # This solves the condition for a holder with fewer than `few` units. Negating twice rounds the division up.
+    # Below `few` units, a holder that has taken n more may go on while `free - n > reserve * (held + n) / few`. This
+    # solves that for n. Negating twice rounds the division up.
     using_reserve = -((reserve * held - free * few) // (few + reserve))
     return max(0, outside_reserve, using_reserve)
 
@@ -90,7 +92,10 @@ class Shares:
         return max(0, units)
 
     def headroom(self, holder: CapacityHolder, *, is_proven: bool = True) -> int:
-        """Return how many more units the holder may take. `is_proven` says that its tenant is known to be quick."""
+        """Return how many more units the holder may take.
+
+        `is_proven` means that one of its tenant's endpoints has recently responded quickly.
+        """
         units = self.free(holder.standing)
         if not self.has_several_tenants:
             return units
@@ -101,6 +106,7 @@ class Shares:
             if is_speed_unknown:
                 other_holders = len(self._held) - bool(held)  # This holder has an entry only if it has units.
                 left_for_others = self._sizes[pool] * min(other_holders, CROWD) // (2 * CROWD)
+                # With `few=1`, only the holder's first unit can come from those that are left for others.
                 units = min(units, headroom(self._free[pool], held, reserve=left_for_others, few=1))
         return units
 

@@ -5,14 +5,15 @@ problem `is_over`. A finding with neither is inconclusive, and leaves things as 
 inconclusive finding, whose `Kind` is the notice for the problem's end, and fills it in with `replace`.
 
 The module `changes` compares findings with the recipient's `Memory`, which has a "report" of each problem that the
-recipient was notified of. That module also explains the fields of a `Problem`.
+recipient was notified of. A problem gets a daily reminder if it has grown since its last notice (`grew_at`). It gets
+another notice sooner if it has a new `cause`, starts to block later events or `is_worse`.
 
 One cause gives one notice. The dead letters, retries and backlog of a failing endpoint are therefore "explained" by its
 failure, and a source that rejects its requests is not also silent. The reminders of that one problem cover the rest.
 
 A "widespread failure" affects many of an organization's customers at once, and has a notice of its own. A "producer" is
 an API key or an application source that sends events. A "snapshot" is a database transaction that has been open for so
-long that it slows Relay.
+long that it slows Relay. An endpoint's `can_fix` is false if a tenant other than the recipient's must fix its failure.
 """
 
 from __future__ import annotations
@@ -51,8 +52,9 @@ FAILING_EVENT_TIME = timedelta(hours=2)
 """A single event is a problem once it has been failing for this long."""
 
 BACKLOG_AGE = timedelta(minutes=10)
+"""A backlog can count as growing only once its oldest delivery has waited this long."""
 BACKLOG_WINDOW = timedelta(minutes=5)
-"""A backlog of `BACKLOG_AGE` is growing if its arrivals exceed its departures within this window."""
+"""It is then growing if its arrivals exceed its departures within this window."""
 BACKLOG_TIME = BACKLOG_WINDOW + timedelta(minutes=1)
 """It must keep growing for this long, so that the window no longer includes an outage or a pause that has ended."""
 LONG_BACKLOG_TIME = timedelta(minutes=30)
@@ -107,7 +109,8 @@ def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
     A failing endpoint is listed only after `FAILING_TIME`.
     """
     found = []
-    for finding in Observer(Memory(), FAILING_TIME, now - MEMORY_TIME, now).check_tenant(tenant):
+    observer = Observer(Memory(), delay=FAILING_TIME, held_at=now - MEMORY_TIME, now=now)
+    for finding in observer.check_tenant(tenant):
         problem = finding.problem
         if problem and (problem.kind is not Kind.ENDPOINT_FAILING or now >= problem.since + FAILING_TIME):
             found.append(finding)
@@ -152,7 +155,9 @@ class Observer:
         for source in tenant.sources:
             yield from self._check_source(source)
         unrouted = Finding(Topic.UNROUTED, tenant, Kind.UNROUTED_EVENTS_CLEARED)
-        yield from self._check_dead_letters(unrouted, Kind.UNROUTED_EVENTS, tenant.unrouted, self.now - MEMORY_TIME)
+        yield from self._check_dead_letters(
+            unrouted, Kind.UNROUTED_EVENTS, tenant.unrouted, explained_until=self.now - MEMORY_TIME
+        )
         yield self._check_producers(tenant)
 
     def check_installation(self, installation: Installation) -> Iterator[Finding]:
@@ -181,7 +186,8 @@ class Observer:
             # The problem is over only if the disk would still be OK with less space and fewer days left.
             margin_bytes = int(disk.space.available * (1 - DISK_MARGIN))
             space = replace(disk.space, free=disk.space.free - margin_bytes)
-            with_margin = DiskStatus(space, disk.days_left and disk.days_left * DISK_MARGIN)
+            days_left = None if disk.days_left is None else disk.days_left * DISK_MARGIN
+            with_margin = DiskStatus(space, days_left)
             return replace(finding, is_over=with_margin.state is DiskState.OK)
         kind = Kind.DISK_FULL if disk.state is DiskState.FULL else Kind.DISK_LOW
         report = self.memory.open_report(finding.key)
@@ -227,7 +233,8 @@ class Observer:
             return endpoint.fails_only_retries
         letters, event = endpoint.dead_letters, endpoint.failing_event
         was_rejected = letters is not None and letters.failure is not None and letters.failure.is_permanent
-        if was_rejected or (letters and letters.first_at < failing_since):
+        has_earlier_dead_letter = letters is not None and letters.first_at < failing_since
+        if was_rejected or has_earlier_dead_letter:
             return True
         has_failed_before = event is not None and event.since + FAILING_EVENT_TIME < failing_since
         return has_failed_before or endpoint.last_error == THROTTLED
@@ -250,47 +257,48 @@ class Observer:
         if backlog and backlog.has_only_retries and endpoint.last_error != THROTTLED:
             is_explained = True  # The notice about failing events covers these retries.
         if backlog and not is_explained and (backlog.is_growing or self.now >= backlog.since + LONG_BACKLOG_TIME):
-            delay = max(BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME, self.delay - BACKLOG_AGE)
+            min_delay = BACKLOG_TIME if backlog.is_growing else LONG_BACKLOG_TIME
+            # The delay runs from the first check that finds the problem, when the backlog is already `BACKLOG_AGE` old.
+            delay = max(min_delay, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
             backlog_finding = replace(backlog_finding, problem=problem)
         yield from self._check_bad_events(
             endpoint,
             explained_until,
             is_blocking=is_blocked and not is_down,
-            has_backlog=backlog_finding.problem is not None,
+            has_backlog_problem=backlog_finding.problem is not None,
         )
         yield backlog_finding
 
     def _check_bad_events(
-        self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool, has_backlog: bool
+        self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool, has_backlog_problem: bool
     ) -> Iterator[Finding]:
         """Find the events that keep failing, and the dead letters that they become. They share one notice a day."""
         dead_finding = Finding(Topic.DEAD_LETTERS.key(endpoint.id), endpoint, Kind.DEAD_LETTERS_CLEARED)
         retry_finding = Finding(Topic.FAILING_EVENT.key(endpoint.id), endpoint, Kind.EVENT_FAILING_ENDED)
-        dead, event = endpoint.dead_letters, endpoint.failing_event
+        letters, event = endpoint.dead_letters, endpoint.failing_event
         retry_report = self.memory.open_report(retry_finding.key)
         keeps_failing = event is not None and self.now >= event.since + FAILING_EVENT_TIME
 
         # First, the dead letters. A problem is on hold while another notice may cover it.
-        is_on_hold = dead is not None and self._may_be_outage(endpoint, dead.last_at)
-        if dead and is_blocking and not self.is_customer:
-            problem = self._dead_letter_problem(Kind.DEAD_LETTERS, dead, endpoint)
-            yield replace(
-                dead_finding, problem=replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=is_on_hold)
-            )
+        may_be_outage = letters is not None and self._may_be_outage(endpoint, letters.last_at)
+        if letters and is_blocking and not self.is_customer:
+            problem = self._dead_letter_problem(Kind.DEAD_LETTERS, letters, endpoint)
+            problem = replace(problem, grew_at=self.now, is_blocking=True, is_on_hold=may_be_outage)
+            yield replace(dead_finding, problem=problem)
         else:
-            is_on_hold = is_on_hold or self._was_reported_today(retry_finding)
+            is_on_hold = may_be_outage or self._was_reported_today(retry_finding)
             yield from self._check_dead_letters(
-                dead_finding, Kind.DEAD_LETTERS, dead, explained_until, is_on_hold=is_on_hold
+                dead_finding, Kind.DEAD_LETTERS, letters, explained_until, is_on_hold=is_on_hold
             )
 
         # Then, the event that is still being retried.
-        has_new_dead_letter = retry_report and dead and dead.last_at > retry_report.sent_at
+        has_new_dead_letter = retry_report and letters and letters.last_at > retry_report.sent_at
         if event and keeps_failing:
             is_on_hold = self._may_be_outage(endpoint, event.last_tried_at) or self._was_reported_today(dead_finding)
             problem = Problem(Kind.EVENT_FAILING, event.since, self.delay, grew_at=event.grew_at, is_on_hold=is_on_hold)
             # A backlog covers the retries that wait in it.
-            is_explained = has_backlog or event.last_tried_at <= explained_until
+            is_explained = has_backlog_problem or event.last_tried_at <= explained_until
             yield retry_finding if is_explained else replace(retry_finding, problem=problem)
         elif not has_new_dead_letter:  # Retries that ended in a dead letter are not a recovery.
             yield replace(retry_finding, is_over=True)
@@ -325,7 +333,7 @@ class Observer:
 
     def _explained_until(self, endpoint: WatchedEndpoint) -> datetime:
         """Return the time up to which the notices about an earlier failure cover an endpoint's trouble."""
-        times = [self.now - MEMORY_TIME]
+        times = [self.now - MEMORY_TIME]  # Older evidence does not start a problem.
         if endpoint.customer is not None:
             times.append(self.held_at)
         if report := self.memory.reports.get(Topic.ENDPOINT.key(endpoint.id)):

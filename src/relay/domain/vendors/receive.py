@@ -70,7 +70,7 @@ def receive(
     if options.challenge and (outcome := bare_challenge(request, options.challenge)):
         return outcome
     if request.method != "POST":
-        return probe(request) or Rejection.METHOD_NOT_ALLOWED
+        return probe(request) or Rejection.METHOD_NOT_ALLOWED  # A probe only checks that the URL exists.
     if provider.needs_secret:
         # One saved secret can be a list of several.
         single_secrets = [Secret(text) for secret in secrets for text in provider.secret_parts(secret.expose())]
@@ -131,6 +131,7 @@ def _authenticate_either_body(
 
 
 def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
+    """Build a request's event. The headers to forward include Relay's own, for the query and the body's format."""
     query = _read_query(request)
     query_headers = ((QUERY_HEADER, query),) if query else ()
     forwarded = _read_forwarded(options, request) + query_headers
@@ -142,14 +143,14 @@ def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
     key, hook = read_key(options, request), _read_hook(options, request)
     ordering_place = options.ordering_key_from
     return VendorEvent(
-        _read_type(options, request),
-        key,
-        forwarded,
-        request.body,
-        hook,
+        type=_read_type(options, request),
+        key=key,
+        forwarded=forwarded,
+        payload=request.body,
+        hook=hook,
         subject=read_subject(options, request),
         ordering_key=nearest_ordering_key(read_value(request, ordering_place)) if ordering_place else None,
-        tokens=read_tokens(options, request),
+        tokens=read_tokens(options, request),  # The forwarded headers that hold a credential.
     )
 
 
@@ -192,6 +193,7 @@ def _read_hook(options: VendorOptions, request: VendorRequest) -> str:
 
 
 def _read_forwarded(options: VendorOptions, request: VendorRequest) -> tuple[tuple[str, str], ...]:
+    """Return the headers that the source forwards, except signatures, digests and possible passwords."""
     forwarded = []
     for name in options.forward_headers:
         is_private = options.declared_headers.get(name) in (HeaderKind.PROOF, HeaderKind.SECRET)

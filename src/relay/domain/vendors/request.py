@@ -150,14 +150,15 @@ class VendorRequest:
         if len(found) > MAX_FIELD_BYTES:
             return ""
         value = bytes(found)
-        if not isinstance(found, msgspec.Raw):
+        if not isinstance(found, msgspec.Raw):  # The value is not JSON.
             return _text(value)
         if value.startswith(b'"'):
             try:
                 return _decode_string(value)
             except (msgspec.DecodeError, UnicodeDecodeError):
                 return ""
-        return value.decode() if value.lstrip(b"-")[:1].isdigit() else ""
+        is_number = value.lstrip(b"-")[:1].isdigit()
+        return value.decode() if is_number else ""
 
     def _value(self, path: tuple[str, ...]) -> msgspec.Raw | bytes:
         """Return a JSON value as `Raw`, or a form's value as bytes. The result is empty if there is no such value."""
