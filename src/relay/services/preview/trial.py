@@ -62,19 +62,20 @@ class Trial:
     def start_part(self, number: int, total: int) -> bool:
         """Set the budget for part `number` (counted from 0) of `total`, and return whether the part can start.
 
-        Unless the part is the last, some of the budget is reserved for the later parts. The reserve is half of the
-        remaining budget, or half of their equal shares of the whole budget if that is more.
+        Unless the part is the last, it must leave half of the remaining budget for the later parts. It must also leave
+        each of them half of an equal share of the whole budget.
         """
-        now, total = self._clock(), min(total, self.limits.parts)
-        later_share = (total - number - 1) / total
+        now, parts = self._clock(), min(total, self.limits.parts)
+        later_parts = parts - number - 1
+        later_share = later_parts / parts
 
         def reserved(remaining: float, whole: float) -> float:
-            return max(remaining, later_share * whole) / 2 if later_share else 0
+            return max(remaining, later_share * whole) / 2 if later_parts else 0
 
         self._part_deadline = self._deadline - reserved(self._deadline - now, self.limits.seconds)
         self._bytes_reserved = int(reserved(self._bytes_left, self.limits.payload_bytes))
-        self.max_events = self.limits.events * _FULL_PARTS // max(total, _FULL_PARTS)
-        return number < total and now < self._deadline
+        self.max_events = self.limits.events * _FULL_PARTS // max(parts, _FULL_PARTS)
+        return number < parts and now < self._deadline
 
     async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
         """Load the metadata of up to twice `max_events` events, because the caller leaves some out."""

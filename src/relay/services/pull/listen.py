@@ -3,8 +3,9 @@
 A listener's only state is a journal position, which the client keeps. It creates no endpoint and no delivery, so it
 cannot affect a receipt or a signal, and it leaves nothing to clean up.
 
-An event is returned only after the quorum has confirmed it. The `barrier` waits for that. It is given PostgreSQL's
-`timeline` from before the read. A failover changes the timeline, so an event that it lost is never confirmed.
+An event is returned only after the quorum has confirmed it. `ctx.deps.barrier` waits for that confirmation. A failover
+can lose an event that was already read, and changes PostgreSQL's timeline. So each read first notes the `timeline`, and
+the barrier confirms nothing if it has changed.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
-from relay.domain.endpoints.config import FORMAT_FIELDS, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import FORMAT_FIELDS, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.services.context import Context, query
@@ -142,7 +143,7 @@ async def listen(
 async def stored_event(ctx: Context, receipt_id: UUID) -> FeedEvent:
     """Return one event. Raise `ProblemError` (`not_found` or `payload_erased`) if it cannot be read."""
     timeline = ctx.deps.barrier.timeline
-    # Read the event before the confirmation too, so that the confirmation covers its commit.
+    # A confirmation covers only earlier commits. This first read shows that the event has already been committed.
     await get_payload(ctx.client, receipt_id)
     events = await _read_confirmed(ctx, [receipt_id], timeline)
     if not events:
@@ -168,23 +169,15 @@ async def _build_page(ctx: Context, sources: Sequence[str], events: Sequence[Fee
     webhooks = [subscription for subscription in subscriptions if DRIVERS[subscription.transport].is_webhook]
     defaults = await inherited_defaults(ctx)
     default_profile = SignatureProfile(defaults.get("signature", SignatureProfile.RELAY))
-
-    sources_with_handlers = {event.source for event in events}.intersection(webhook.source for webhook in webhooks)
-    handlers: dict[str, Handlers] = {}
-    for name in sources_with_handlers.union(sources):
-        handlers[name] = await Handlers.load(ctx, name, is_selected=name in sources)
-
-    subscriber_ids = [_newest_subscriber(event, webhooks) for event in events]
-    ids_to_load = {subscriber_id for subscriber_id in subscriber_ids if subscriber_id}
-    subscribers = await ctx.endpoints.get_many(ctx.tenant, ids_to_load) if ids_to_load else []
-    subscribers_by_id = {endpoint.id: endpoint for endpoint in subscribers}
+    handlers = await _load_handlers(ctx, sources, events, webhooks)
+    subscribers = await _load_subscribers(ctx, events, webhooks)
 
     data = []
-    for event, subscriber_id in zip(events, subscriber_ids, strict=True):
+    for event, subscriber in zip(events, subscribers, strict=True):
         source_handlers = handlers.get(event.source, Handlers(endpoints=[], vendor=None))
         receiver = source_handlers.endpoint_for(event)
-        if receiver is None and subscriber_id:
-            receiver = subscribers_by_id.get(subscriber_id)
+        if receiver is None:
+            receiver = subscriber
         signing = defaults
         if receiver is not None:
             signing = {name: getattr(receiver.config, name) for name in ("signature", *FORMAT_FIELDS)}
@@ -200,6 +193,28 @@ async def _build_page(ctx: Context, sources: Sequence[str], events: Sequence[Fee
         next_after=after,
         signatures=sorted({default_profile, *(webhook.signature for webhook in webhooks)}),
     )
+
+
+async def _load_handlers(
+    ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], webhooks: Sequence[Subscription]
+) -> dict[str, Handlers]:
+    """Return the handlers of the requested `sources` and of the events' sources, by source name."""
+    sources_with_handlers = {event.source for event in events}.intersection(webhook.source for webhook in webhooks)
+    handlers: dict[str, Handlers] = {}
+    for name in sources_with_handlers.union(sources):
+        handlers[name] = await Handlers.load(ctx, name, is_selected=name in sources)
+    return handlers
+
+
+async def _load_subscribers(
+    ctx: Context, events: Sequence[FeedEvent], webhooks: Sequence[Subscription]
+) -> list[Endpoint | None]:
+    """Return each event's newest subscribed endpoint that is not a handler, or None where it has none."""
+    subscriber_ids = [_newest_subscriber(event, webhooks) for event in events]
+    ids_to_load = {subscriber_id for subscriber_id in subscriber_ids if subscriber_id}
+    endpoints = await ctx.endpoints.get_many(ctx.tenant, ids_to_load) if ids_to_load else []
+    by_id = {endpoint.id: endpoint for endpoint in endpoints}
+    return [by_id.get(subscriber_id) if subscriber_id else None for subscriber_id in subscriber_ids]
 
 
 def _has_script(config: EndpointConfig) -> bool:

@@ -6,6 +6,8 @@ Each request's changes and its idempotency key are written in one transaction. A
 re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
 
 Re-driving a receipt or delivery also requests a probe: a trial request through an open circuit breaker.
+
+An endpoint with a `source` gets only that source's events, and tests. The SQL function `may_receive` checks this.
 """
 
 from __future__ import annotations
@@ -145,16 +147,16 @@ class RedriveTransaction:
         if not redriven:
             raise NotRedrivable("the payload was just erased, or the endpoint removed")
         await request_probes(self._connection, self._tenant, {redriven[0].endpoint_id: delivery})
-        return await self._report(AuditAction.DELIVERY_REDRIVE, delivery)
+        return await self._audit_and_read(AuditAction.DELIVERY_REDRIVE, delivery)
 
     async def cancel(self, delivery: UUID) -> DeliveryView | None:
         """Cancel a pending delivery. Return its new state, or None if it does not exist. Can raise `NotWaiting`."""
         if await waiting.lock_waiting(self._connection, self._tenant, delivery) is None:
             return None
-        if outcome := await waiting.cancel(self._connection, self._tenant, delivery):
-            self._requeuer.closed[outcome] += 1
+        if receipt_outcome := await waiting.cancel(self._connection, self._tenant, delivery):
+            self._requeuer.closed[receipt_outcome] += 1  # The cancellation closed the receipt.
         self._requeuer.has_new_deliveries = True  # The next delivery of its ordering key may be ready.
-        return await self._report(AuditAction.DELIVERY_CANCEL, delivery)
+        return await self._audit_and_read(AuditAction.DELIVERY_CANCEL, delivery)
 
     async def send_now(self, delivery: UUID) -> DeliveryView | None:
         """End a delivery's wait. Return its new state, or None if it does not exist. Can raise `NotWaiting`."""
@@ -162,9 +164,9 @@ class RedriveTransaction:
             return None
         await waiting.send_now(self._connection, self._tenant, delivery, endpoint)
         self._requeuer.has_new_deliveries = True
-        return await self._report(AuditAction.DELIVERY_SEND_NOW, delivery)
+        return await self._audit_and_read(AuditAction.DELIVERY_SEND_NOW, delivery)
 
-    async def _report(self, action: AuditAction, delivery: UUID) -> DeliveryView:
+    async def _audit_and_read(self, action: AuditAction, delivery: UUID) -> DeliveryView:
         """Add the audit entry for a change to a locked delivery, and return its new state."""
         row = await on(self._connection).fetch_one("get_delivery", self._tenant, delivery)
         assert row is not None, "the row is locked"
@@ -186,8 +188,8 @@ class RedriveTransaction:
         delivery = await on(connection).fetch_value(
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
-        # If the endpoint has a `source`, a new delivery requires an event from that source. This also excludes the test
-        # events of other endpoints.
+        # A new delivery requires an event from the endpoint's `source`, if it has one. `may_receive` alone would also
+        # allow the test events of other endpoints.
         is_other_source = delivery is None and source not in (None, event["source"])
         if is_other_source or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
             raise OtherSource
@@ -221,6 +223,7 @@ class RedriveTransaction:
     async def _redrive(
         self, deliveries: Sequence[UUID], which: Literal["any", "unacked"]
     ) -> tuple[RedrivenDelivery, ...]:
+        """Queue deliveries again as a new generation, and reopen their receipts."""
         rows = await self._requeuer.restart(deliveries, which, is_bulk=False)
         await self._requeuer.lock_receipts({row["receipt_id"] for row in rows})
         await self._requeuer.reopen(rows)
@@ -236,12 +239,12 @@ class RedriveTransaction:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
         rows = await self._requeuer.lock_receipts({receipt})
         # `closed_unrouted` marks an event that matched no rule and was then discarded, or that had no subscribers.
-        locked = [row for row in rows if row["unrouted"] or row["closed_unrouted"]]
+        unrouted = [row for row in rows if row["unrouted"] or row["closed_unrouted"]]
         await self._find(receipt)  # This raises if the payload was erased while the lock was awaited.
-        created, _ = await route_again(self._requeuer, locked, rules, is_bulk=False)
-        if endpoints is not None and locked and not created:
+        created, _ = await route_again(self._requeuer, unrouted, rules, is_bulk=False)
+        if endpoints is not None and unrouted and not created:
             raise NotRedrivable(
-                f"the endpoint does not subscribe to {locked[0]['type']}, or its channels, source or filter "
+                f"the endpoint does not subscribe to {unrouted[0]['type']}, or its channels, source or filter "
                 "exclude the event; change the endpoint first"
             )
         names = {rule.endpoint_id: rule.consumer for rule in rules.rules}

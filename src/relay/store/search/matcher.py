@@ -122,23 +122,25 @@ class Matcher:
     ) -> tuple[list[Candidate], UUID]:
         """Examine the range's newest events. Return those that may match, and the lowest ID covered (the floor).
 
-        `events` and `max_bytes` limit the size of this window.
+        The window ends after about `events` events, or when their payloads reach `max_bytes`.
         """
         receipts: Sequence[UUID] | None = None
         if self.scope.share >= _DIRECT_SHARE and filters.is_only_time:
             # Find only the window's bounds. The query below then reads the journal between them.
             ((newest, oldest, is_full),) = await self._database.fetch("search_window", *within, events)
+            # The floor is rounded down to a millisecond, so that a cursor does not reveal another tenant's ID.
             floor = millisecond_of(oldest).first if is_full else None
             days = IdRange(oldest, newest).days() if newest else []
         else:
             # List the receipts that pass the filters. The query below then looks up each one.
             async with self._database.snapshot() as connection:
                 scan, _ = await receipt_scan(connection, self._query.tenant, filters, within.first)
-                floor, receipts = await scan(within.end, events, events)
+                batch_size = max_matches = events
+                floor, receipts = await scan(within.end, batch_size, max_matches)
             if len(receipts) >= events:
                 floor = receipts[-1]
             days = [ids.day_of(receipt) for receipt in receipts]
-        floor = max(floor or within.first, within.first)
+        floor = max(floor or within.first, within.first)  # It was None if the window reached the start of the range.
         if not days:
             return [], floor
         found = await self._database.fetch(
@@ -165,15 +167,15 @@ class Matcher:
 
     async def match(self, event: Candidate) -> tuple[SearchPass, Match] | None:
         """Return the pass that the event belongs to and why it matches, or None if it does not."""
-        text = self._query.text
+        query_text = self._query.text
         if not event.is_visible:
             return None
         if event.receipt_id == self._query.receipt:
-            return SearchPass.RECEIPT, Match("event_id", "", text, "")
-        if event.event_id == text:
-            return SearchPass.EVENT_ID, Match("event_id", "", text, "")
+            return SearchPass.RECEIPT, Match("event_id", before="", text=query_text, after="")
+        if event.event_id == query_text:
+            return SearchPass.EVENT_ID, Match("event_id", before="", text=query_text, after="")
         if event.has_subject:
-            return SearchPass.SUBJECT, Match("subject", "", text, "")
+            return SearchPass.SUBJECT, Match("subject", before="", text=query_text, after="")
         if event.payload is not None:
             return await self._match_text(event, event.payload)
         # The payload is large. Wait for memory to hold it, then load it.
@@ -185,7 +187,8 @@ class Matcher:
     async def _match_text(self, event: Candidate, payload: bytes) -> tuple[SearchPass, Match] | None:
         """Find the text in the event's ID or payload, and choose the pass.
 
-        The event belongs to `WORDS` if the word index is certain to find it, and otherwise to `REST`.
+        The event belongs to `WORDS` if the word index is certain to find it, and otherwise to `REST`. A match is
+        `whole` unless it is only part of a word.
         """
         text, in_form = self.text, is_form(event.content_type)
         found = text.find("event_id", event.event_id.encode())
@@ -207,5 +210,6 @@ class Matcher:
         elif text.words and len(payload) <= INDEXED_BYTES and b"\0" not in payload:  # The payload is short text.
             id_and_payload = b"%b %b" % (event.event_id.encode(), payload)
             found = found._replace(whole=text.has_folded_words(id_and_payload, in_form=in_form))
+        # An event that committed late may be missing from the index.
         is_in_index = has_all_words and not is_late(event.receipt_id, event.committed_at)
         return (SearchPass.WORDS if is_in_index else SearchPass.REST), found

@@ -33,7 +33,8 @@ def is_rotation(current: Destination, secret: Secret | None, overlap: float | No
 def is_undo(current: Destination, new: EndpointConfig, secret: Secret | None) -> bool:
     """Return whether a rotation goes back to the previous secret, in a format that holds only one signature.
 
-    During an overlap, such a format is still signed with the previous secret. A new overlap would interrupt that.
+    During an overlap, such a format signs with only the previous secret. Going back must therefore start no overlap,
+    which would switch to the secret that is being abandoned.
     """
     return has_one_signature(new.hmac) and secret == current.previous_secret
 
@@ -60,17 +61,18 @@ def rotation_for_change(
     rotation replaces them.
     """
     if current.hmac or new.hmac:
-        error = _why_cannot_sign(current, new, current.secret)
-        if not error and current.previous_secret:
-            error = _why_cannot_sign(current, new, current.previous_secret)
-        if error:
-            if supplied is not None:
-                return SecretRotation(ctx.new_id(), supplied, 0.0)
-            if _why_cannot_sign(current, new, current.secret):
-                remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
-                raise invalid_field("hmac", f"The current secret does not fit: {error}. {remedy}")
+        current_error = _why_cannot_sign(current, new, current.secret)
+        previous_error = None
+        if not current_error and current.previous_secret:
+            previous_error = _why_cannot_sign(current, new, current.previous_secret)
+        if (current_error or previous_error) and supplied is not None:
+            return SecretRotation(ctx.new_id(), supplied, overlap_seconds=0.0)
+        if current_error:
+            remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
+            raise invalid_field("hmac", f"The current secret does not fit: {current_error}. {remedy}")
+        if previous_error:
             remedy = "Wait for the overlap to end, or rotate to the current secret with an overlap of 0."
-            raise invalid_field("hmac", f"The previous secret still signs and does not fit: {error}. {remedy}")
+            raise invalid_field("hmac", f"The previous secret still signs and does not fit: {previous_error}. {remedy}")
     return None if new.hmac else _rotation_for_profile(ctx, current, new.signature, supplied)
 
 
