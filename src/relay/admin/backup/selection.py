@@ -89,11 +89,11 @@ def _choose(entries: list[Entry], schema_entries: set[int]) -> set[int]:
     An entry is left out if it depends on one that is not chosen. Dependencies on `schema_entries`, the entries that
     create schemas, are ignored.
     """
-    known = {entry.number for entry in entries if _is_relay_entry(entry)}
-    known |= _partitions_of(known, entries)
+    relay_objects = {entry.number for entry in entries if _is_relay_entry(entry)}
+    relay_objects |= _partitions_of(relay_objects, entries)
     # Relay's tables are never left out. If a table's dependency is missing, the restore must fail.
-    tables = {entry.number for entry in entries if entry.kind == "table"} & known
-    chosen = set(known)
+    tables = {entry.number for entry in entries if entry.kind == "table"} & relay_objects
+    chosen = set(relay_objects)
     # Start with every part that depends on an object. The loop below removes the parts of objects that are not Relay's.
     for entry in entries:
         if entry.kind in _PART_KINDS and entry.needs - schema_entries:
@@ -126,10 +126,12 @@ def _partitions_of(parents: set[int], entries: list[Entry]) -> set[int]:
     by_number = {entry.number: entry for entry in entries}
     partitions = set()
     for attach in entries:
-        # A "table attach" entry has the partition's name, and needs both the partition and its parent.
+        if not attach.kind.endswith(" attach"):
+            continue
+        # A "table attach" or "index attach" entry has the partition's name, and needs the partition and its parent.
         needed = [by_number[number] for number in attach.needs if number in by_number]
-        # This is empty unless the entry attaches a table or an index.
-        parent_and_partition = [entry for entry in needed if attach.kind == f"{entry.kind} attach"]
+        attached_kind = attach.kind.removesuffix(" attach")
+        parent_and_partition = [entry for entry in needed if entry.kind == attached_kind]
         parent_numbers = {entry.number for entry in parent_and_partition if entry.name != attach.name}
         if parent_numbers & parents:
             partitions |= {entry.number for entry in parent_and_partition}

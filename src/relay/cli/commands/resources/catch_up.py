@@ -116,10 +116,12 @@ def command(  # noqa: PLR0913 - one argument per option
     if source.get("provider") != "github":
         raise CommandFailed(f"{source['name']} is not a GitHub source. Resend its events from the sender.")
     prefix = source["type_prefix"] or "github"
-    selection = Selection(start, prefix, with_prefixes(type_names, [prefix]), after_restore)
+    patterns = with_prefixes(type_names, [prefix])  # For example, `issues` also selects `github.issues.*`.
+    selection = Selection(since=start, type_prefix=prefix, patterns=patterns, after_restore=after_restore)
     with closing(GitHub(api_url, get_token, streams.note)) as github:
         hooks = _find_hooks(github, path, source, streams)
         run = CatchUp(relay, github, source, hooks, retries=retries, ignore_receipts=ignore_receipts)
+        # A skipped event timed out at the handler before the webhook moved to Relay, so it was probably processed.
         missed, skipped = run.find(selection)
         if since and start < datetime.now(UTC) - GITHUB_HISTORY - _START_ALLOWANCE:
             streams.warn("GitHub lists only the last three days, or seven on Enterprise Server.")
@@ -210,6 +212,7 @@ def _read_credential(file: str, app_id: str | None, streams: Streams) -> Callabl
 
 
 def _find_hooks(github: GitHub, path: str, source: SourceShown, streams: Streams) -> list[str]:
+    """Return the webhooks at `path` that point to the source, and warn about inactive ones."""
     url = source["ingest_url"]
     if not url:
         raise CommandFailed("This API key cannot see the source's URL. Use one of the organization's keys.")

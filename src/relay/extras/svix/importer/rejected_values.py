@@ -52,7 +52,7 @@ class RejectedValues:
             if reason := self.why_rejected({"secret": secret}):
                 self.fields.add("secret")
                 self._add_gap("secret", secret, "Give the receiver a new one, then enable the endpoint.", reason)
-        if wanted["url"] != self._copy.get("url"):
+        if wanted["url"] != self._copy.get("url"):  # A URL that the copy already has stays exactly as it is.
             wanted["url"] = url
 
     def why_rejected(self, values: Json) -> str | None:
@@ -65,13 +65,13 @@ class RejectedValues:
     def _accepted_url(self) -> str:
         """Return the URL to store: the original's, or if Relay rejects that, the copy's or the placeholder.
 
-        Raise `Rejected` if the copy has a real URL and the gap is new, because that URL must not get the new
-        credentials. Also raise it if Relay rejects even the placeholder.
+        Raise `Rejected` if the copy has a real URL and the gap is new. The original may have moved to another URL, and
+        its credentials must not be sent to the old one. Also raise it if Relay rejects even the placeholder.
         """
         try:
             return str(self._copies.check({"url": self._url})["url"])
         except Rejected as rejection:
-            address = split_url(self._url)[0]
+            address, _credentials = split_url(self._url)
             fallback_url = str(self._copy.get("url", PLACEHOLDER_URL))
             if fallback_url == PLACEHOLDER_URL:
                 try:
@@ -99,7 +99,7 @@ class RejectedValues:
                 self._add_gap(part, names, "Check Relay's list, then enable the endpoint.", reason)
                 # For a known gap, leave Relay's list alone, because a user may have completed it.
                 if _gap_id(part, names) not in self._known_gaps:
-                    wanted[name] = self._accepted_names(name, [], names) or [PLACEHOLDER_NAME]
+                    wanted[name] = self._accepted_names(name, accepted=[], names=names) or [PLACEHOLDER_NAME]
 
     def _accepted_names(self, field: str, accepted: list[str], names: list[str]) -> list[str]:
         """Return `accepted`, extended by each of `names` that Relay accepts. Bisect `names` to find rejected ones."""

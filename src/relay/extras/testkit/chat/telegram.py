@@ -102,10 +102,10 @@ def _send(service: FakeChatService, chat: str, payload: Mapping[str, object], bo
     size = _utf16_length(text)
     if not all(0 <= entity.offset <= entity.offset + entity.length <= size for entity in entities):
         return _error(400, "Bad Request: entity ends after the end of the text")
-    number = service.store(
+    message_id = service.store(
         Message(chat, text, _pings(text, entities), now, None if thread is None else str(thread)), body
     )
-    message = {"message_id": number, "date": int(now), "chat": {"id": chat, "type": "supergroup"}, "text": text}
+    message = {"message_id": message_id, "date": int(now), "chat": {"id": chat, "type": "supergroup"}, "text": text}
     return json_response(200, {"ok": True, "result": message})
 
 

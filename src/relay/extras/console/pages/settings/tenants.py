@@ -61,7 +61,7 @@ async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -
 async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     values = _form_values(tenant) | _branding_values(tenant)
-    if errors:
+    if errors:  # Show the rejected input again.
         values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
     view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
     view["controls"] = [_control(setting, tenant) for setting in SETTINGS.values() if _applies_to(setting, tenant.kind)]
