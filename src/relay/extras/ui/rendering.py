@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 
 
 _SHORT_ID_LENGTH = 20
+# One segment of an event type with its separator, such as `invoice.`.
 _TYPE_PREFIX = re.compile(f"[^{SEPARATORS}]+[{SEPARATORS}]")
 
 

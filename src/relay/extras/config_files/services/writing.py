@@ -1,4 +1,7 @@
-"""Write a plan in one transaction, or in several if it is very large."""
+"""Write the plan of a `relay apply` in one transaction, or in several if it is very large.
+
+Each step of a plan is a pair: the description of a change, and the function that writes it.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ MAX_ATOMIC_CHANGES = 250
 class _Phase(IntEnum):
     """The order of writes.
 
-    Sources come before the endpoints that need them. Their removals come last, because a removed source's ingest URL
+    Sources come before the endpoints that need them. Sources are removed last, because a removed source's ingest URL
     cannot be restored.
     """
 
@@ -63,13 +66,15 @@ async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[Config
         async with ctx.endpoints.shared_transaction(ctx.tenant):
             if credentials_version is not None:
                 await ctx.credentials.require_unchanged(credentials_version, _watched_tenants(ctx))
-            # Endpoints are locked late, because the events that wait for a removed one become dead letters.
+            # Lock the endpoints as late as possible. If a locked endpoint is removed, the events that were waiting for
+            # it become dead letters.
             await _write_each(client, [step for step in steps if _phase(plan, step[0]) is _Phase.UNLOCKED])
             await ctx.endpoints.lock_for_changes(ctx.tenant, endpoint_ids)
             await _write_each(client, [step for step in steps if _phase(plan, step[0]) is not _Phase.UNLOCKED])
 
     if any(change.section in ("settings", "sources") for change in changes):
         # These changes can affect credentials. `apply_change` repeats the write if those change concurrently.
+        # It normally runs one write at a time, but this one can be long, so it does not take a turn.
         await apply_change(ctx, write_all, takes_turn=False)
     else:
         await write_all(None)

@@ -88,18 +88,19 @@ class EndpointImport:
             item.skip(rejection)
             if is_stopped:
                 item.reasons.append(_OUTDATED)
-            gaps = {*self._known_gaps, *self._gaps}
+            gap_ids = {*self._known_gaps, *self._gaps}
             facts = {}
         else:
-            gaps = set(self._gaps)
+            gap_ids = set(self._gaps)
             facts = {"version": self._original.get("updatedAt"), **self._fingerprints}
         for explanation in self._gaps.values():
+            # A user has accepted the missing key by enabling the endpoint, so it is only a warning.
             if explanation == _NO_PRIVATE_KEY and self._state == "active":
                 self.warnings.append(_OTHER_KEY)
             else:
                 item.reasons.append(explanation)
         item.paused = self._state == "paused"
-        self._copies.finish(item.id, gaps=sorted(gaps) or None, **facts)
+        self._copies.finish(item.id, gaps=sorted(gap_ids) or None, **facts)
 
     def _create(self) -> None:
         key, headers = self._read_original()
@@ -110,8 +111,8 @@ class EndpointImport:
         if self._script.get("code"):
             body["importedScript"] = self._script
         if key.startswith(PUBLIC_PREFIX):
-            # Svix hides the private key, so use a random one as a placeholder. It must also be an Ed25519 key, because
-            # a rotation keeps the kind of key.
+            # `key` is an Ed25519 public key. Svix hides the private one, so use a random one as a placeholder. It must
+            # also be an Ed25519 key, because a rotation keeps the kind of key.
             body["secret"] = PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
         self._copies.create(self.item.id, {**body, "paused": paused})
         self.item.outcome = "created"
@@ -122,6 +123,7 @@ class EndpointImport:
         copies, path = self._copies, self._path
         key, headers = self._read_original()
         copied_headers = fields.without_headers(copies.target.call("GET", f"{path}/headers"), self._rejected.headers)
+        # Relay reports whether the copy's secret `matches` the key, and which of its headers differ.
         compared = copies.target.call("POST", f"{path}/secret/compare", {"key": key, "headers": headers["headers"]})
         missing = fields.missing_headers(headers, copied_headers)
         # The hidden headers for which the copy already has a value.
@@ -131,7 +133,7 @@ class EndpointImport:
         self._find_gaps(missing_key=None if compared["matches"] else key, missing_headers=missing)
         self._take_fingerprints(key, headers)
         if hidden and _MOVED_GAP_ID in self._known_gaps and self._state != "active":
-            self._gaps[_MOVED_GAP_ID] = _MOVED
+            self._gaps[_MOVED_GAP_ID] = _MOVED  # No user has enabled the endpoint since its URL moved.
         if self._gaps.keys() - self._known_gaps:
             self._stop()
 
@@ -182,7 +184,10 @@ class EndpointImport:
         return {name: values[name] for name in self._wanted.keys() - self._rejected.fields}
 
     def _unprotect_if_as_imported(self, key_digest: str, headers: Json, changed: Json) -> None:
-        """Stop protecting a copy if everything that this import would replace is what the last one copied."""
+        """Stop protecting a copy whose edits touch only values that this import leaves alone.
+
+        The copy's current values are hashed, and compared with the fingerprint that the last import recorded.
+        """
         # A different state is a user's edit, unless Svix has since disabled the original.
         is_state_edited = "disabled" in changed and not (changed["disabled"] and self._has_changed_in_svix())
         if is_state_edited or self._record.get("pausedByUser") or not self._copies.is_protected(self.item.id):
@@ -241,6 +246,7 @@ class EndpointImport:
         """
         key = self._source.call("GET", f"{self._path}/secret")["key"]
         headers = self._source.call("GET", f"{self._path}/headers")
+        # Applying the headers to an empty set normalizes them.
         headers = {**headers, "headers": patch_headers({}, headers["headers"])}
         self._wanted["url"] = fields.effective_url(self._wanted["url"], headers)
         self._rejected.remove_from(self._wanted, None if key.startswith(PUBLIC_PREFIX) else key, headers["headers"])
@@ -253,7 +259,10 @@ class EndpointImport:
         return {**self._wanted, "secret": secret, "headers": headers["headers"]}
 
     def _find_gaps(self, missing_key: str | None, missing_headers: list[str]) -> None:
-        """Store the explanation of each gap under a hash of what is missing."""
+        """Add the gaps for missing headers, a missing private key and the script to `_gaps`. This also sets `_script`.
+
+        The ID of a header's or a key's gap is a hash of the header's name or of the public key.
+        """
         gaps = {
             name.lower(): f"Svix hides the value of {name}. Set it, then enable the endpoint."
             for name in sorted(missing_headers)
@@ -265,7 +274,10 @@ class EndpointImport:
         self._gaps |= script_gaps
 
     def _transformation_gaps(self) -> dict[str, str]:
-        """Set `_script` to the script to copy, or return its gap. If Svix denies access, assume a script exists."""
+        """Read the original's script, and return its gap if it cannot be copied.
+
+        If the copy's script must change, set `_script`. If Svix denies access, assume that a script exists.
+        """
         try:
             transformation = self._source.find(f"{self._path}/transformation")
         except Forbidden:
@@ -301,13 +313,14 @@ class EndpointImport:
         A difference that comes only from a user's edit does not stop it.
         """
         may_be_outdated = not self._copies.is_protected(self.item.id) or self._has_changed_in_svix()
-        recorded = self._record.get("credentials")
+        # The copy's credentials are old if they differ from the original's, and those changed since the last import.
+        imported_hash = self._record.get("credentials")
         if not self._has_other_credentials:
             has_old_credentials = False
-        elif recorded:
-            has_old_credentials = recorded != self._fingerprints["credentials"]
+        elif imported_hash:
+            has_old_credentials = imported_hash != self._fingerprints["credentials"]
         else:
-            has_old_credentials = may_be_outdated
+            has_old_credentials = may_be_outdated  # Without a hash, such a change cannot be detected.
         is_narrowed = fields.is_narrower(self._wanted, fields.endpoint_fields(self._copy))
         is_misdirected = self._wanted["disabled"] or is_narrowed or self._wanted["url"] != self._copy["url"]
         if not (has_old_credentials or (may_be_outdated and is_misdirected)):

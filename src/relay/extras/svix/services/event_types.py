@@ -1,4 +1,4 @@
-"""Manage the event catalog as Svix's event types. They exclude a type that has schemas but no catalog entry."""
+"""Manage the event catalog through Svix's event type API. A type with schemas but no catalog entry is not shown."""
 
 from __future__ import annotations
 

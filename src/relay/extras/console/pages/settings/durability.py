@@ -50,6 +50,7 @@ def describe_commit(settings: CommitSettings) -> Durability:
 
 
 def describe_durability(replication: ReplicationStatus, quorum: int) -> Durability:
+    """Describe the guarantee at a quorum of 2 or more."""
     return Durability(
         guarantee=f"Relay returns 202 once the event is on disk on {quorum} servers.",
         shortcoming=None if replication.confirms(quorum) else replication.describe_missing(quorum),
@@ -75,6 +76,7 @@ async def show_durability(visit: PageVisit) -> Response:
         "settings/durability.html",
         title="Settings",
         health=[(name, result, result == OK) for name, result in health.checks.items()],
+        # An event must be on `confirmed` servers, out of a total of `of`.
         confirmed=health.durability.confirmed,
         of=health.durability.of,
         durability=durability,
