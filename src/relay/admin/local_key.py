@@ -10,6 +10,7 @@ import os
 import time
 from collections.abc import Collection
 from datetime import datetime
+from uuid import UUID
 
 from relay.admin.database import ensure_database
 from relay.app.installation import check_ready, database_error
@@ -38,18 +39,18 @@ async def create_local_key(
 ) -> tuple[KeyRow, Secret]:
     """Create a key and return it with its secret. May raise `CannotRun` or `SettingsError`."""
     secret = new_key_secret(os.urandom(SECRET_ENTROPY_BYTES))
-    key_id = ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
+    key_id = _new_id()
     async with (
         ensure_database(settings, log) as installation,
         # Wait for the synchronous standbys, so that the key survives a failover.
-        installation.database("relay keys", 1, commits=CommitMode.SERVER_DEFAULT, timeout=TIMEOUT_SECONDS) as database,
+        installation.database(
+            "relay keys", size=1, commits=CommitMode.SERVER_DEFAULT, timeout=TIMEOUT_SECONDS
+        ) as database,
     ):
         vault = installation.vault()
         await check_ready(database, vault)
         try:
-            actor = AuditActor(
-                LOCAL_ACTOR, tenant, ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
-            )
+            actor = AuditActor(LOCAL_ACTOR, tenant, entry_id=_new_id())
             credentials = CredentialStore(database, vault).with_author(actor)
             key = await credentials.create_key(
                 tenant, key_id, name, scopes, secret=secret, expires_at=expires_at, credentials_version=None
@@ -68,3 +69,7 @@ async def create_local_key(
         except StoreUnavailable as error:
             raise database_error(error) from error
     return key, secret
+
+
+def _new_id() -> UUID:
+    return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))

@@ -62,7 +62,7 @@ class RedisClient:
             "max_connections": MAX_CONNECTIONS,
         }
         tls: dict[str, Any] = dict(address.tls or {})
-        if address.service is None:
+        if address.service is None:  # `service` is the name under which the Sentinels know the primary.
             ((host, port),) = address.hosts
             kind = Connection if address.tls is None else SSLConnection
             pool = ConnectionPool(connection_class=kind, host=host, port=port, **settings, **tls)
@@ -73,7 +73,8 @@ class RedisClient:
                 "username": address.sentinel_username,
                 "password": address.sentinel_password,
             }
-            tls |= {} if address.tls is None else {"ssl": True}
+            if address.tls is not None:
+                tls["ssl"] = True
             sentinel_class: Any = Sentinel  # redis-py does not annotate these arguments.
             self._sentinel = sentinel_class(list(address.hosts), sentinel_kwargs={**sentinel_settings, **tls})
             self._redis = self._sentinel.master_for(address.service, **settings, **tls)

@@ -142,6 +142,7 @@ def command(
         selection = _select(relay, given, has_receipts=bool(receipts))
         types, sources = selection.types, selection.sources
         with errors_as_options({"event_types": "--type", "receipt_id": "--receipt", "sources": "--source"}):
+            # Ask the listen API for the current journal position, and for the signatures that real deliveries use.
             first_page: ListenedEvents = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
             named_events = [stored_event(relay, receipt_id, sources) for receipt_id in receipts]
         after = first_page["next_after"]  # New events come after this journal position.
@@ -208,23 +209,27 @@ def _read_secret(given: Mapping[str, Any], streams: Streams) -> str | None:
 
 
 def _select(relay: ApiClient, given: Mapping[str, Any], *, has_receipts: bool) -> _Selection:
-    """Resolve the options that choose sources and event types."""
+    """Resolve the options that choose sources and event types.
+
+    `--events` omits a vendor's prefix, so it gets the prefixes of the named sources, or else those of all sources.
+    `--type` gets prefixes only if a source is named. The name `*` selects all sources.
+    """
     names = split_lists([text for text in (given["source"], *given["sources"]) if text is not None], "--source")
-    events = split_lists(given["events"], "--events")
+    short_types = split_lists(given["events"], "--events")
     has_types = click.get_current_context().get_parameter_source("types") is not ParameterSource.DEFAULT
-    types = split_lists(given["types"], "--type") if has_types or not events else []
-    if "*" in names or (events and not names):
+    types = split_lists(given["types"], "--type") if has_types or not short_types else []
+    if "*" in names or (short_types and not names):
         sources: list[SourceShown] = list(relay.pages("/v1/sources"))
     else:
         sources = [find_resource(relay, "source", name) for name in names]
     prefixes = _type_prefixes(sources)
     if not names:
-        return _Selection([*types, *with_prefixes(events, prefixes)], [], follows_handlers=False)
+        return _Selection([*types, *with_prefixes(short_types, prefixes)], [], follows_handlers=False)
     if not sources:
         raise CommandFailed("There are no sources yet. Omit the source to forward all events.")
     source_names = [source["name"] for source in sources]
-    follows_handlers = not (has_types or events or has_receipts)
-    return _Selection(with_prefixes([*types, *events], prefixes), source_names, follows_handlers)
+    follows_handlers = not (has_types or short_types or has_receipts)
+    return _Selection(with_prefixes([*types, *short_types], prefixes), source_names, follows_handlers)
 
 
 def _type_prefixes(sources: Iterable[SourceShown]) -> list[str]:
@@ -266,24 +271,24 @@ def _announce(
 
     `signed_sources` names the sources whose events Relay signs with their real secret.
     """
-    status = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": signed_sources}
+    record = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": signed_sources}
     text = f"Forwarding {description} to {mask_url(url)}."
     if signed_sources:
         text += f"\nThe vendor's signatures use the real secret of {', '.join(signed_sources)}."
     main_profile = next(iter(secrets))  # The profile from --signature, or else `relay`.
     # Never print a private key. The receiver needs only the public key, which follows.
     if shows_secret and not public_key(main_profile, secrets[main_profile]):
-        status["secret"] = secrets[main_profile].expose()
-        text += f" {'Other signatures use' if signed_sources else 'The signing secret is'} {status['secret']}"
+        record["secret"] = secrets[main_profile].expose()
+        text += f" {'Other signatures use' if signed_sources else 'The signing secret is'} {record['secret']}"
     key_profile = SignatureProfile.ED25519 if SignatureProfile.ED25519 in secrets else main_profile
     if public := public_key(key_profile, secrets[key_profile]):
         endpoint_id = listeners_endpoint_id(key_profile)
-        text += "\n" if status["secret"] else " "
+        text += "\n" if record["secret"] else " "
         text += f"The endpoint ID is {endpoint_id}, and the public key is {public}"
-        status |= {"public_key": public, "signed_endpoint_id": endpoint_id}
+        record |= {"public_key": public, "signed_endpoint_id": endpoint_id}
         if key_profile is main_profile:
-            status["secret"] = public
-    streams.status(status, text)
+            record["secret"] = public
+    streams.status(record, text)  # `record` is the JSON form of `text`.
 
 
 class _Session:
@@ -331,7 +336,7 @@ class _Session:
             return False
         self._last_receipt = event["receipt_id"]
         vendor_request = self._signer.sign(event) if self._signer else None
-        profile = self._forwarder.profile_for(event)
+        profile = self._forwarder.profile_for(event)  # The profile that this copy is signed in.
         real_profile = event.get("signature", profile)
         # Unless --signature or a vendor decides the format, sign in the format of the event's own endpoint.
         in_own_format = self._signer is not None and not vendor_request
