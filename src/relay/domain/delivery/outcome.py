@@ -32,10 +32,11 @@ Every result matches exactly one row:
 | a chat platform: throttled | retryable | throttled | yes | retried, and the endpoint is put on hold |
 | a chat platform: unproven | retryable | odd_status | yes | retried |
 
-The last three rows come from the response body, as interpreted by a chat transport, and override the status. A status
-counts once the headers have arrived, so a 200 followed by a reset is a success. A 504 counts as no response, because
-the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
-because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
+The last three rows come from the response body, as interpreted by a chat transport, and override the status. "Unproven"
+means that a 2xx response does not confirm the message. A status counts once the headers have arrived, so a 200 followed
+by a reset is a success. The circuit breaker reads the column "endpoint responded". A 5xx counts as no response, even a
+proxy's 504, because the breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an
+attempt, because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
 A 429 is flow control, and puts the endpoint on hold: nothing is sent to it for a while. As long as the endpoint accepts
 other events, a throttled attempt is free, which means that it does not count toward the retry policy. Relay cannot tell
@@ -291,6 +292,7 @@ _BY_PLATFORM_STATUS = {
     PlatformStatus.UNPROVEN: _ODD_STATUS,
 }
 
+# The permanent failures that each value of `retry_on` makes retryable.
 _ALSO_RETRIED = {
     RetryOn.TRANSIENT: (),
     RetryOn.ANY: (_REDIRECTED, _REJECTED),
@@ -324,7 +326,7 @@ def classify(result: SendResult) -> OutcomeClass:
 
 
 def after_config_change(decision: Decision) -> Decision:
-    """Revise a decision to dead-letter or disable, because the endpoint was reconfigured during the attempt.
+    """Overrule a decision to dead-letter or disable, because the endpoint was reconfigured during the attempt.
 
     The response applies to the old secret or URL, so it must not dead-letter the delivery or disable the endpoint.
     """

@@ -3,7 +3,7 @@
 It is a pure function of recorded facts. If deliveries are unacknowledged, it describes the one that most needs
 attention (see `explanations`). The text has no relative times, so it changes only when the facts do.
 
-The `Evidence` has the further facts that only a diagnosis needs. Its `deliveries` are the unacknowledged ones. A
+`Evidence` holds the facts that a diagnosis needs besides the receipt. Its `deliveries` are the unacknowledged ones. A
 skipped endpoint is one that got no delivery, because it was disabled at the time.
 """
 
@@ -41,20 +41,20 @@ _GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
 
 
 def diagnose(receipt: ReceiptView, evidence: Evidence) -> Diagnosis:
-    skipped = _describe_skipped(receipt, evidence.skipped)
+    skipped_text = _describe_skipped(receipt, evidence.skipped)
     if evidence.deliveries:
         code, text = _unacknowledged(receipt, evidence)
-        return _diagnosis(code, text, skipped)
+        return _diagnosis(code, text, skipped_text)
     if receipt.deliveries:
-        return _completed(receipt, skipped)
-    return _unrouted(receipt, skipped)
+        return _completed(receipt, skipped_text)
+    return _unrouted(receipt, skipped_text)
 
 
 def _diagnosis(code: Code, *sentences: str) -> Diagnosis:
     return Diagnosis(code=code, text=join_sentences(*sentences))
 
 
-def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
+def _completed(receipt: ReceiptView, skipped_text: str) -> Diagnosis:
     """Diagnose an event whose deliveries were all acknowledged or canceled."""
     sent = [delivery for delivery in receipt.deliveries if delivery.state is DeliveryState.DELIVERED]
     # The text lists the causes in this order: a newer event, a user, a transformation.
@@ -62,7 +62,7 @@ def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
     for delivery in receipt.deliveries:
         if delivery.canceled_by is not None:
             canceled[delivery.canceled_by].append(delivery)
-    if skipped:
+    if skipped_text:
         code = Code.SKIPPED_WHILE_DISABLED
     elif sent:
         code = Code.DELIVERED
@@ -72,7 +72,7 @@ def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
         code = Code.CANCELED
     return _diagnosis(
         code,
-        skipped,
+        skipped_text,
         _delivered(receipt, sent) if sent else "",
         *(_canceled(deliveries) for deliveries in canceled.values() if deliveries),
         "The payload was erased." if receipt.erased_at else "",
@@ -113,7 +113,7 @@ def _recipients(deliveries: Sequence[DeliveryView]) -> str:
     return deliveries[0].consumer if len(deliveries) == 1 else f"{len(deliveries)} endpoints"
 
 
-def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
+def _unrouted(receipt: ReceiptView, skipped_text: str) -> Diagnosis:
     """Diagnose an event that has no deliveries."""
     unsubscribed = f"Not sent: no enabled endpoint subscribed to {receipt.type} when the event arrived."
     advice = ""
@@ -125,14 +125,14 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
     if receipt.erased_at:
         return _diagnosis(Code.ERASED, "The event was not sent to any endpoint, and its payload was erased.")
     if receipt.outcome in _GIVEN_UP:
-        return _diagnosis(*explain_given_up(receipt, skipped or unsubscribed))
-    if skipped:
-        return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped)
+        return _diagnosis(*explain_given_up(receipt, skipped_text or unsubscribed))
+    if skipped_text:
+        return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped_text)
     if receipt.is_test:
         return _diagnosis(
             Code.NO_SUBSCRIBERS, "Not sent: a test goes only to its source's endpoints, and none matched."
         )
-    if receipt.outcome is None:
+    if receipt.outcome is None:  # The receipt is still open, so the event is a dead letter.
         return _diagnosis(Code.NO_ROUTE, unsubscribed, advice or "Once an endpoint subscribes, resend the event.")
     return _diagnosis(
         Code.NO_SUBSCRIBERS,
@@ -160,9 +160,9 @@ def _advice_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> str:
 
 
 def _remedy_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> SkipRemedy | None:
-    """Return how to send the event to an endpoint that skipped it, or None if it cannot be sent.
+    """Return how to send the event to a skipped endpoint, or None if it cannot be sent.
 
-    A recovery is preferred. Between a resume and a resend, new events would overtake the missed ones.
+    A recovery is preferred. If the user resumed the endpoint and then resent, new events would overtake missed ones.
     """
     if endpoint.state == "removed" or not endpoint.is_subscribed:
         return None
@@ -186,8 +186,9 @@ def show_skipped(receipt: ReceiptView, evidence: Evidence) -> SkippedEndpointSho
 
 
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
-    explained, total = explain_deliveries(receipt, evidence), len(receipt.deliveries)
-    delivery, explanation = explained[0]
+    """Describe the unacknowledged delivery that most needs attention."""
+    delivery, explanation = explain_deliveries(receipt, evidence)[0]
+    total = len(receipt.deliveries)
     acked = sum(1 for other in receipt.deliveries if other.state is DeliveryState.DELIVERED)
     return explanation.code, join_sentences(
         f"{explanation.verdict.format(delivery.consumer)}: {explanation.cause}.",

@@ -147,12 +147,13 @@ async def read_busy_workload(
         return await on(connection).fetch(statement, busy.backlogged, *arguments, timeout=timeout)
 
     now: datetime = await on(connection).fetch_value("read_transaction_time")
-    first_id = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
+    first_id = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))  # IDs sort by time.
     [events] = await on(connection).fetch("count_recent_events", busy.senders, first_id, MAX_ACCEPTED, timeout=timeout)
     [depth] = await fetch_backlog("tenant_queue_depth", MAX_COUNTED)
     [queues] = await fetch_backlog("endpoint_queue_summary", MAX_CONSUMERS)
     letters = await fetch_backlog("count_new_dead_letters")
-    # An endpoint's retry window may be the default one or that of the `PATIENT` retry preset.
+    # The query ignores deliveries that are past their ack deadline or retry window. An endpoint's window may be the
+    # default one or that of the `PATIENT` retry preset.
     oldest = await fetch_backlog(
         "oldest_open", deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
     )

@@ -1,7 +1,7 @@
 """Read the recipients of notices, and record the notices that were sent to each.
 
-A recipient's memory holds a report for each problem that it was notified of. A widespread failure is one that affects a
-large share of an organization's customers at once.
+A recipient's memory holds a report for each problem that it was notified of. A report is unconfirmed until the notice
+that carries it is delivered. A widespread failure affects a large share of an organization's customers at once.
 """
 
 from __future__ import annotations
@@ -38,13 +38,14 @@ class Recipient:
         read_at: The database's time when this row was read.
         held_at: When an outage among the organization's customers was last seen.
         stored_memory: The main part of its memory. Read `memory` instead, which joins all the parts.
-        arrived: The receipts of the notices that have been delivered, but that its memory still lists as unconfirmed.
+        arrived: The receipts of the delivered notices whose reports are still unconfirmed.
         reported: The open reports about endpoints, in a column that earlier releases also use.
         reported_dead_letters: The same for dead letters.
         failures: The number of failed emails since the last notice was sent.
         lease_token: The token of its last lease. If the stored token differs, another dispatcher has leased it since.
         is_test_due: Whether a test notice was requested and the rate limit allows it.
         awaits_last_notice: Whether the delivery of its last notice is still pending or in flight.
+        widespread: The widespread failure that is recorded for this recipient, if any.
     """
 
     tenant: str
@@ -111,7 +112,10 @@ class RecipientStore:
         return activity
 
     async def available(self, tenants: Sequence[str], *, has_mailer: bool) -> list[Recipient]:
-        """Return the tenants' recipients that can get a notice now."""
+        """Return the tenants' recipients that can get a notice now.
+
+        A rate-limited recipient is included if it has a widespread failure, because notices about those are free.
+        """
         burst_intervals = [CUSTOMER_LIMIT.burst_interval, TEAM_LIMIT.burst_interval]
         test_intervals = CUSTOMER_LIMIT.test_interval, TEAM_LIMIT.test_interval
         rows = await self._database.fetch("available_recipients", tenants, has_mailer, burst_intervals, *test_intervals)
@@ -165,7 +169,10 @@ class RecipientStore:
 async def _lease(
     connection: Connection, recipient: Recipient, token: UUID, duration: timedelta
 ) -> RecipientLease | None:
-    """Replace the recipient's lease token with `token`. Return None if another dispatcher has already replaced it."""
+    """Replace the recipient's lease token with `token`. Return None if another dispatcher has already replaced it.
+
+    A `duration` of zero is enough for a caller that finishes its work in the same transaction.
+    """
     lease = RecipientLease(recipient.tenant, recipient.address, token)
     return lease if await on(connection).fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
 

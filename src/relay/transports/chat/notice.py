@@ -51,10 +51,11 @@ class ChatNotice:
         while notice.parts != (_OMITTED,) and not fits(notice):
             parts = list(notice.parts)
             prose_lengths = [0 if part.is_code else len(part.text) for part in parts]
-            longest, index = max(zip(prose_lengths, range(len(parts)), strict=True))
-            if longest > _MIN_PROSE_LENGTH:
-                parts[index] = Part(truncate(parts[index].text, longest * 9 // 10, LengthUnit.CODE_POINTS))
+            max_length, index = max((length, position) for position, length in enumerate(prose_lengths))
+            if max_length > _MIN_PROSE_LENGTH:
+                parts[index] = Part(truncate(parts[index].text, max_length * 9 // 10, LengthUnit.CODE_POINTS))
             else:
+                # Replace the last remaining part with the ellipsis, and keep only one ellipsis.
                 if parts[-1] == _OMITTED:
                     parts.pop()
                 parts[-1] = _OMITTED
@@ -82,6 +83,6 @@ def read_notice(claimed: ClaimedDelivery) -> ChatNotice | None:
         if text := dedent("\n".join(lines)).strip("\n"):
             parts.append(Part(text, is_code))
     if len(parts) > _MAX_PARTS:
-        parts[_MAX_PARTS:] = [_OMITTED]
+        parts = [*parts[:_MAX_PARTS], _OMITTED]
     has_valid_link = payload.url is None or _URL.fullmatch(payload.url)
     return ChatNotice(tuple(parts), payload.url) if parts and has_valid_link else None

@@ -5,7 +5,8 @@ problem documents. Plaintext connections are closed gracefully, so that a client
 a TCP reset.
 
 An `Exchange` is one request with its response. A request's head is its request line and headers. Until a request
-authenticates, a `ConnectionMemoryAccount` counts its memory, and `relay.web.anonymous` may shed (close) the connection.
+authenticates, the connection is anonymous. A `ConnectionMemoryAccount` then counts its memory, and
+`relay.web.anonymous` may shed (close) it.
 """
 
 from __future__ import annotations
@@ -146,7 +147,8 @@ class HttpConnection(asyncio.Protocol):
             self._ignores_input = True
             self._reject(error)
         elif self._parser.unparsed:
-            # The parser stopped early to let other connections run. Pausing and resuming schedules the rest.
+            # The parser stopped early to let other connections run. `resume_reading` schedules the rest of the parsing,
+            # but only on a paused connection.
             self.pause_reading()
             self.resume_reading()
         elif self._head_timer is None and self._parser.in_head and not self._ignores_input:
@@ -156,7 +158,7 @@ class HttpConnection(asyncio.Protocol):
         """Return True to keep a half-closed connection open until its response is sent. TLS does not allow this."""
         exchange = self._unanswered()
         if exchange is None or self._scope["scheme"] == "https":
-            # A request that arrived together with the close notification still runs.
+            # The connection closes now. A request that arrived together with the TLS close notification still runs.
             self._has_hung_up = len(self._exchanges) == 1 and not self.transport.is_closing()
             return False
         if exchange.more_body:
@@ -170,6 +172,7 @@ class HttpConnection(asyncio.Protocol):
         return True
 
     def pause_writing(self) -> None:
+        """Make the response wait for a slow client. Its reserved memory counts as unsent until writing resumes."""
         self.writable.clear()
         self._reservation.start_sending(self.abort)
 

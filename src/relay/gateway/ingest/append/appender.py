@@ -304,7 +304,7 @@ class Appender:
         recheck_caller = partial(self._credential_cache.recheck, credentials)
         selection = select_events(writer.queue, routes, credentials, recheck_caller, one_request=writer is self._large)
         writer.is_backlogged = bool(writer.queue)
-        self._capacity.forget_usage()
+        self._capacity.forget_usage()  # Events have left the queue, so the counts by tenant are outdated.
         for submission, rejection in selection.rejected:
             submission.resolve(rejection)
         return selection
@@ -336,8 +336,9 @@ class Appender:
                 quorum=self._barrier.standbys_needed > 0,
                 customers=group.customers,
                 lock_timeout=LOCK_TIMEOUT if writer is self._main else None,
-                # The mark identifies the cached routing rules. With it, only a change in these events' tenants makes
-                # them stale. An event for a missing endpoint is not in `events`, so then every change must count.
+                # The mark identifies the cached routing rules. With a mark, the rules are stale only if one of these
+                # events' tenants has changed. Without one, any change makes them stale. That is necessary if an event
+                # names a missing endpoint, because such an event is not in `events`.
                 rules_mark=None if group.missing_endpoint else routes.mark,
                 offer=offer,
                 # A repeat has an idempotency key that is already stored, so it needs no disk space.
@@ -346,7 +347,7 @@ class Appender:
         except DiskFull as error:
             await self._retries.retry_repeats(writer, group, error)
         except StoreBusy:
-            contended = await self._journal.contended_tenants(events)
+            contended = await self._journal.contended_tenants(events)  # Another transaction holds their locks.
             if not contended:
                 raise
             self._retries.let_others_pass(writer, group, contended)
