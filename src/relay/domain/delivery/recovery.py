@@ -28,16 +28,16 @@ class RecoveryCounts:
     # The tenants in scope, and those that have been searched for endpoints to recover.
     tenants: int = 0
     searched: int = 0
-    # The endpoints that were stopped or blocked, or had missed events. Each ends as `recovered`, as `left_alone` if it
-    # is out of scope or must stay stopped, or as `incomplete` if its recovery failed or it was disabled again.
+    # The endpoints that were paused or disabled, had an open circuit breaker, or had missed events. Each one ends up in
+    # one of the next three counts.
     found: int = 0
     recovered: int = 0
-    left_alone: int = 0
-    incomplete: int = 0
+    left_alone: int = 0  # It must stay paused or disabled, or it has since been removed or left the scope.
+    incomplete: int = 0  # Its recovery failed, or it was disabled again.
     # The endpoints that were re-enabled, and those whose open circuit breaker was asked for a trial request.
     enabled: int = 0
     probed: int = 0
-    # The candidate deliveries, and those that have been examined.
+    # The events that were put on the endpoints' work lists, and those of them that have been examined.
     listed: int = 0
     examined: int = 0
     # Failed deliveries that were resent, and events that were sent after a disabled endpoint had skipped them.
@@ -86,14 +86,16 @@ class Recovery:
 
 @dataclass(frozen=True, slots=True)
 class ManualDisabling:
-    """The periods in which a user kept an endpoint disabled. Only a replay sends the events skipped during them.
+    """Whether a user has disabled an endpoint, now or in the past.
 
-    `is_current` is true during such a period. `skipped_since` is the start of the first one that skipped events instead
-    of holding them.
+    A disabled endpoint either holds new deliveries for later, or skips the events, which then get no delivery. A
+    recovery does not send the events that were skipped by a user's choice. For those, resend the period (a replay).
     """
 
     is_current: bool
+    """Whether a user is keeping the endpoint disabled now."""
     skipped_since: datetime | None
+    """The first time that a user disabled it and it skipped events, or None if that never happened."""
 
 
 def may_enable(cause: str | None, *, is_named: bool) -> bool:

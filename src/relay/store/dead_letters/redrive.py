@@ -7,7 +7,11 @@ re-driven. A receipt stays open until all of its deliveries are acknowledged or 
 
 Re-driving a receipt or delivery also requests a probe: a trial request through an open circuit breaker.
 
-An endpoint with a `source` gets only that source's events, and tests. The SQL function `may_receive` checks this.
+An endpoint with a `source` gets only that source's events, and the test events that users send to a single endpoint.
+The SQL function `may_receive` checks this. A test of a source (`is_source_test`) is a different kind: it goes
+to the endpoints that have that `source` when it is sent, and never to others.
+
+`Entropy` is a function that returns random bytes, for the IDs of new deliveries.
 """
 
 from __future__ import annotations
@@ -177,8 +181,10 @@ class RedriveTransaction:
     async def send_to(self, receipt: UUID, endpoint: UUID, source: str | None = None) -> bool:
         """Send an event to one of the tenant's endpoints, ignoring its subscription. Return whether the event exists.
 
-        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased, or `OtherSource`
-        if the event is not from the endpoint's `source`.
+        Re-drive the event's delivery to that endpoint, or create one. A delivery that is being sent is left alone.
+
+        `source` is the endpoint's `source` setting, if it has one. Raise `OtherSource` if the event is from another
+        source, or `NotRedrivable` if the payload was erased.
         """
         connection, tenant = self._connection, self._tenant
         await on(connection).execute("lock_replayed_deliveries", tenant, endpoint, [receipt])
@@ -188,10 +194,12 @@ class RedriveTransaction:
         delivery = await on(connection).fetch_value(
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
-        # A new delivery requires an event from the endpoint's `source`, if it has one. `may_receive` alone would also
-        # allow the test events of other endpoints.
-        is_other_source = delivery is None and source not in (None, event["source"])
-        if is_other_source or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
+        # `may_receive` allows any endpoint's test event. Another endpoint's test must not get a delivery to this one,
+        # so a new delivery also needs the source itself to match.
+        is_other_source = source is not None and source != event["source"]
+        if delivery is None and is_other_source:
+            raise OtherSource
+        if not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
             raise OtherSource
         if delivery is not None:
             await self._redrive([delivery], "any")

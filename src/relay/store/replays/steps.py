@@ -1,7 +1,8 @@
 """Carry out replays in short steps. A replay is a job that resends the events of a period to one endpoint.
 
-A replay first copies its period's receipts to a work list, because an index can find them only by receipt ID. It then
-works through that list. A dry run needs no list. A replay of failures reads only the events that its endpoint has not
+A replay sends events in journal order, but the index finds receipts only in ID order, which can differ. So a replay
+first copies its period's receipts to a work list that is sorted in journal order, and then works through that list. A
+dry run only counts, so it needs no list. A replay of failures reads only the events that its endpoint has not
 acknowledged.
 
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
@@ -79,19 +80,23 @@ async def _lock_matching(
 
     An event's history is a row with the status of its delivery to this endpoint so far, such as failed or missing.
 
-    A pinned endpoint is one whose channels are payload versions. It may have had other channels in the past, so it also
-    gets events outside its current channels: those that failed, and those that it skipped while it was disabled.
+    An endpoint is "pinned" if its channels are payload versions, such as `v2`. It may have been on another version
+    before. So it also gets an event from another channel in two cases: the delivery failed, or the endpoint subscribed
+    to the event at the time but was disabled ("skipped").
     """
-    # A `match` call can stop before the end of the page, so each later call covers only the part that was examined.
-    candidates, examined = await sender.match(page, spec.includes)
-    subscribed, skipped = set(candidates), set[UUID]()
+    # Each `match` call returns how many rows it examined. It can stop early, and the next call gets only those rows.
+    matched, examined = await sender.match(page, spec.includes)
+    subscribed = set(matched)
+    skipped: set[UUID] = set()
     if sender.is_pinned:
         skipped, examined = await sender.match_skipped(page[:examined], spec.includes)
         candidates, examined = await sender.match_any_channel(page[:examined], spec.includes)
+    else:
+        candidates = matched
     # Failed test events can be resent whatever the endpoint subscribes to.
-    candidates += [receipt for receipt, event_type in page[:examined] if spec.recovers_test(event_type)]
+    tests = [receipt for receipt, event_type in page[:examined] if spec.recovers_test(event_type)]
     histories = []
-    for row in await sender.lock(candidates):
+    for row in await sender.lock(candidates + tests):
         has_failed = row["history"] == DeliveryHistory.FAILED
         was_skipped = row["history"] == DeliveryHistory.MISSING and row["receipt_id"] in skipped
         if row["receipt_id"] in subscribed or has_failed or was_skipped:
@@ -103,7 +108,7 @@ class ReplaySteps(JobSteps):
     """Advances replays."""
 
     kind = REPLAYS
-    required_reserve = 1.0  # A replay waits unless all of the disk's reserve is free.
+    required_reserve = 1.0  # Wait while any of the disk's reserve (space that new events cannot use) is taken.
 
     def __init__(self, database: Database, *, entropy: Entropy, page_size: int = PAGE_SIZE) -> None:
         super().__init__(database)
@@ -116,7 +121,7 @@ class ReplaySteps(JobSteps):
         closed: tuple[ReceiptsClosed, ...] = ()
         maybe_outdated = 0  # Events that are not sent because a `latest_only` endpoint may have a later one.
         if replay.status is not ReplayStatus.RUNNING:
-            await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
+            await self._drop_from_work_list(connection, replay, LISTED_PAGES * self._page_size)
             progress = _Progress(replay.status, replay.reached)
         elif row["is_removed"]:
             progress = _Progress(ReplayStatus.CANCELED, replay.reached)
@@ -149,11 +154,12 @@ class ReplaySteps(JobSteps):
         """Extend the work list if it is incomplete. Once it is complete, queue the deliveries of its next page."""
         if replay.first_receipt is None:  # The period has no events.
             return _Progress(ReplayStatus.DONE, None)
-        # Continue after the last receipt that was listed or examined. At first, start just below the first receipt.
-        after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
+        # `listed` is the last receipt that was copied to the work list. A dry run has `reached` instead.
+        before_first = UUID(int=replay.first_receipt.int - 1)
+        after = replay.listed or replay.reached or before_first
         if replay.spec.dry_run:
             return await self._count_page(connection, replay, sender, after)
-        if after != replay.last_receipt:
+        if after != replay.last_receipt:  # The work list is incomplete.
             limit = LISTED_PAGES * self._page_size
             is_list_complete = await on(connection).fetch_value(
                 "list_replay_events", replay=replay.id, limit=limit, **_candidate_arguments(replay, after)
@@ -162,7 +168,7 @@ class ReplaySteps(JobSteps):
                 return _Progress(ReplayStatus.RUNNING, replay.reached)
         page = await on(connection).fetch("next_replay_events", replay.tenant, replay.id, size, replay.reached)
         examined = await self._examine(replay, sender, page)
-        is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
+        is_done = await self._drop_from_work_list(connection, replay, examined.count, keep=examined.postponed)
         status = ReplayStatus.DONE if is_done else ReplayStatus.RUNNING
         wait = BACKLOG_WAIT_SECONDS if examined.postponed and not examined.count else 0.0
         return _Progress(status, replay.reached, examined.count, examined.queued, examined.expired, wait)
@@ -177,7 +183,9 @@ class ReplaySteps(JobSteps):
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
         return _Progress(status, reached, examined.count, examined.queued, examined.expired)
 
-    async def _drop_listed(self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()) -> bool:
+    async def _drop_from_work_list(
+        self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()
+    ) -> bool:
         """Delete the work list's first `count` events that are not in `keep`. Return whether the list is now empty."""
         return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count, keep))
 

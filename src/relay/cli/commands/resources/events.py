@@ -48,6 +48,12 @@ _COLUMNS: Columns[ReceiptShown] = {
     "event id": lambda event: event["event_id"],
 }
 
+# `resend` sends one of these sets. The word "failed" has a different meaning in each of the first three.
+#   --status failed        The dead letters. This is the same as --state dead, and the only set that is not a replay.
+#   --status listed        The events that `relay events list --status failed` shows: retrying or dead.
+#   --status unsuccessful  The API's mode `failed`: dead, discarded or waiting for a retry, if still subscribed to.
+#   --status missing       The events that have no delivery to the endpoint.
+#   --status all           The unsuccessful, missing and delivered events.
 _REPLAYS = {
     "listed": ("failed", "the events that are listed as failed"),
     "unsuccessful": ("failed", "the events whose delivery failed"),
@@ -388,25 +394,26 @@ def resend(
 
     On a terminal, asks for confirmation before resending a set.
     """
-    chosen = {name: value for name, value in given.items() if value}  # `given` also has the unused options.
-    set_filters = chosen.keys() - {"dry_run", "no_wait"}
+    # `given` has every option from --state to --no-wait, including those that the user left out.
+    used = {name: value for name, value in given.items() if value}
+    set_filters = used.keys() - {"dry_run", "no_wait"}
     if reference is None and not (consumer or set_filters):
         raise click.UsageError("Name an event, or choose a set, as in --state dead.")
     if given["state"]:
-        _reject_options(chosen, ("status",), "--state")
+        _reject_options(used, ("status",), "--state")
         if given["state"] != "dead":
             raise click.UsageError(_ONLY_DEAD)
-    status = chosen.get("status", "failed")
+    status = used.get("status", "failed")
     yes = yes or not is_interactive()
     if reference is not None:
-        _reject_options(chosen, tuple(chosen), "an ID")  # Every option in `given` is for a set.
+        _reject_options(used, tuple(used), "an ID")  # These options apply only to a set.
         include_customers(relay)
         _resend_one(relay, streams, reference, consumer)
     elif status == "failed":
-        _reject_options(chosen, ("no_wait",), "--state dead" if given["state"] else "--status failed")
+        _reject_options(used, ("no_wait",), "--state dead" if given["state"] else "--status failed")
         _resend_dead_letters(relay, streams, consumer, given, yes=yes)
     else:
-        _reject_options(chosen, ("reason", "limit"), f"--status {status}")
+        _reject_options(used, ("reason", "limit"), f"--status {status}")
         _resend_period(relay, streams, consumer, given, yes=yes)
 
 
@@ -446,10 +453,10 @@ def _resend_period(
     replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
 
 
-def _reject_options(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
-    """Raise a usage error if one of the options in `names` was given. `context` names the conflicting argument."""
+def _reject_options(used: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
+    """Raise a usage error if one of the options in `names` was used. `context` names the conflicting argument."""
     for option in click.get_current_context().command.params:
-        if option.name in names and option.name in chosen:
+        if option.name in names and option.name in used:
             raise click.UsageError(f"{option.opts[0]} cannot be used with {context}.")
 
 
