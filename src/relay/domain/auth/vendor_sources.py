@@ -67,7 +67,7 @@ class RequestCount:
 
 @dataclass(frozen=True, slots=True)
 class NotKept(RequestCount):
-    """The rejected requests that a source could not store for a later retry."""
+    """The rejected requests that could not be stored. Relay stores the others, so a user can retry them after a fix."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,7 +132,7 @@ class VendorRevision:
 
 @dataclass(frozen=True, slots=True)
 class VendorCredential:
-    """The SHA-256 of a URL's token, and an encrypted secret. `until` is their expiry on the monotonic clock."""
+    """The SHA-256 of the token in an ingest URL, and an encrypted secret. Both expire at `until`, in monotonic time."""
 
     url_sha256: bytes
     ciphertext: bytes | None
@@ -151,17 +151,21 @@ class VendorSource:
     provider: str
     revision: VendorRevision
     verify_token: str | None = field(repr=False)
+    """The value that Meta must present when it subscribes. It is unrelated to the token in the ingest URL."""
     credentials: tuple[VendorCredential, ...]
     decrypt: Callable[[bytes], Secret | None]
     by_customer: bool = False
     """Whether a customer's own key has created, changed or rotated the source."""
     created_since_0_5: bool = False
-    """Whether 0.5.0 or a later release created the source. An older one keeps its event types and size limit."""
+    """Whether 0.5.0 or a later release created the source. An older one keeps 0.4.0's rules for types and sizes."""
     token_key_ciphertext: bytes | None = None
 
     @cached_property
     def token_key(self) -> Secret | None:
-        """The key that encrypts the event headers that hold credentials, or None if it is absent or unreadable."""
+        """The encryption key for credentials that the vendor sends in headers, which Relay stores with the event.
+
+        It is None if the key is absent or cannot be decrypted.
+        """
         return self.decrypt(self.token_key_ciphertext) if self.token_key_ciphertext else None
 
     @cached_property

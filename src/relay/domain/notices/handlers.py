@@ -63,7 +63,14 @@ class Routing:
 
 
 def lost_types(routing: Routing | None) -> dict[str, SeenType]:
-    """Return the types that lost their handler, with the latest first."""
+    """Return the types that lost their handler, with the latest first.
+
+    A type that reaches no endpoint is lost for any of three reasons:
+
+    - The source is cut off: it used to have a handler, and none of its types has one now.
+    - The type is wanted: a former handler subscribed to it, or a subscription lacks only the source's prefix.
+    - A subscription misspells the type.
+    """
     # A heartbeat source only shows that a job still runs, so it needs no handler.
     if routing is None or routing.type_prefix == HEARTBEAT_PREFIX:
         return {}
@@ -76,38 +83,57 @@ def lost_types(routing: Routing | None) -> dict[str, SeenType]:
     subscribed = {pattern for handler in working for pattern in handler.settings.event_types}
     seen_patterns = {pattern for name in routing.types for pattern in matching_patterns(name)}
     former = set(_former_patterns(routing, working))
-    for_every_type = {ALL, f"{routing.type_prefix}.{ALL}"}
+    wanted_if_routed = former | _unmatched_with_prefix(routing, present, seen_patterns)
     # If a type was never routed, only a specific former subscription shows that someone wanted it.
-    former_specific = former - for_every_type
-    unmatched = {pattern for handler in present for pattern in handler.settings.event_types} - seen_patterns
-    # A subscription may match nothing only because it lacks the prefix: `invoice.*` for `stripe.invoice.*`.
-    unmatched_with_prefix = {f"{routing.type_prefix}.{pattern}" for pattern in unmatched}
+    wanted_if_never_routed = former - _catch_all_patterns(routing)
     possible_typos = set(_possible_typos(routing, present, seen_patterns, has_working_handler=bool(working)))
 
-    was_any_type_routed = any(seen.was_routed for seen in routing.types.values())
-    is_named_by_handler = any(handler.settings.source for handler in routing.handlers)
-    had_handler = bool(former & for_every_type) or was_any_type_routed or is_named_by_handler
+    had_handler = _had_handler(routing, former)
     is_no_type_subscribed = subscribed.isdisjoint(seen_patterns)
     lost = {}
     for name, seen in sorted(routing.types.items(), key=lambda pair: pair[1].at, reverse=True):
         patterns = set(matching_patterns(name))
         if seen.missed_since is None or seen.is_expired or patterns & subscribed:
             continue
-        # The source is cut off if it used to reach a handler, and none of its types does now.
-        is_cut_off = (seen.was_routed and is_no_type_subscribed) if working else had_handler
-        wanted_patterns = (former | unmatched_with_prefix) if seen.was_routed else former_specific
+        # While a handler still works, a type that it never received may be filtered out on purpose.
+        has_stopped_matching = seen.was_routed and is_no_type_subscribed
+        is_cut_off = has_stopped_matching if working else had_handler
+        wanted_patterns = wanted_if_routed if seen.was_routed else wanted_if_never_routed
         is_wanted = bool(patterns & wanted_patterns)
         if is_cut_off or is_wanted or any(_misspells(pattern, name) for pattern in possible_typos):
             lost[name] = seen
     return lost
 
 
+def _catch_all_patterns(routing: Routing) -> set[str]:
+    """Return the patterns that match all of the source's types, such as `*` and `stripe.*`."""
+    return {ALL, f"{routing.type_prefix}.{ALL}"}
+
+
+def _unmatched_with_prefix(routing: Routing, present: Sequence[Handler], seen_patterns: set[str]) -> set[str]:
+    """Add the source's prefix to the subscriptions that match nothing: `invoice.*` becomes `stripe.invoice.*`."""
+    patterns = {pattern for handler in present for pattern in handler.settings.event_types}
+    return {f"{routing.type_prefix}.{pattern}" for pattern in patterns - seen_patterns}
+
+
+def _had_handler(routing: Routing, former_patterns: set[str]) -> bool:
+    """Return whether there is any sign that an endpoint was ever set up for the source."""
+    had_catch_all = bool(former_patterns & _catch_all_patterns(routing))
+    was_any_type_routed = any(seen.was_routed for seen in routing.types.values())
+    is_named_by_handler = any(handler.settings.source for handler in routing.handlers)
+    return had_catch_all or was_any_type_routed or is_named_by_handler
+
+
 def _former_patterns(routing: Routing, working: Sequence[Handler]) -> Iterator[str]:
-    """Yield the patterns of the handlers that no longer work, unless they were replaced."""
+    """Yield the patterns of the handlers that no longer work. There are two kinds:
+
+    - A deleted handler, unless a newer working handler with an overlapping subscription has replaced it.
+    - An existing handler that names the source, but whose settings exclude all of its events.
+    """
     for handler in routing.handlers:
         patterns = set(handler.settings.event_types)
         if handler.settings.source is None:
-            patterns.discard(ALL)  # This endpoint was not set up for the source.
+            patterns.discard(ALL)  # A plain `*` does not show that the endpoint was meant for this source.
         if handler.removed_at is not None:
             newer = [other for other in working if other.created_at >= handler.removed_at - REPLACEMENT_TIME]
             if not any(_overlap(patterns, other.settings.event_types) for other in newer):

@@ -1,7 +1,8 @@
 """Find the endpoints that each source feeds, and the event types that it has sent.
 
 A `SourceRouting` is a source, and an `EndpointRouting` is an endpoint, each reduced to the settings that decide
-routing. An endpoint is "linked" to a source if its `source` setting names that source.
+routing. An endpoint is "linked" to a source if its `source` setting names that source. An "application" is a source
+that is not a vendor, so it has no `provider`.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ from relay.web.paging import MAX_LIMIT
 
 MAX_EXAMINED = 5_000
 MAX_HANDLERS = MAX_LIMIT
+"""The page size for a source's linked endpoints. `list_linked` reads one page, and `list_handlers` reads them all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,11 +135,13 @@ async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
 
 @query()
 async def list_sent_types(ctx: Context, source: SourceShown) -> list[str]:
-    """Return the types in a sample of the source's events. Tests and types with a former prefix are left out."""
-    last = ids.parse(ids.RECEIPT, source.last_event.receipt_id) if source.last_event else NEWEST
-    return await ctx.deps.store(HistoryReader).sent_types(
-        ctx.tenant, source.name, routing_of_source(source).start, last
-    )
+    """Return the types in a sample of the source's events, without test events.
+
+    A vendor's types start with its prefix, such as `stripe.`. If the prefix has changed, the older types are left out.
+    """
+    prefix = routing_of_source(source).start
+    last_receipt = ids.parse(ids.RECEIPT, source.last_event.receipt_id) if source.last_event else NEWEST
+    return await ctx.deps.store(HistoryReader).sent_types(ctx.tenant, source.name, prefix, last_receipt)
 
 
 def routing_of_source(source: SourceShown) -> SourceRouting:
