@@ -1,8 +1,11 @@
-"""Choose which unclaimed deliveries a broker consumer passes on to other dispatchers.
+"""Choose which unclaimed deliveries this dispatcher passes on to the others.
 
-For each endpoint, the consumer keeps twice as many deliveries as the endpoint's concurrency limit. If no other
-dispatcher is running, it keeps them all. The pause between handoffs for an endpoint grows up to `MAX_PAUSE_SECONDS`.
-This stops dispatchers from rapidly passing deliveries back and forth when all of them are busy.
+In broker mode, dispatchers read the IDs of due deliveries from Redis. A dispatcher that has no free concurrency slot
+for an endpoint cannot claim its deliveries yet, so their IDs wait in its memory.
+
+For each endpoint, the dispatcher keeps twice as many IDs as the endpoint's concurrency limit, and passes on the rest.
+If no other dispatcher is running, it keeps them all. The pause between handoffs for an endpoint grows up to
+`MAX_PAUSE_SECONDS`. This stops dispatchers from rapidly passing deliveries back and forth when all of them are busy.
 """
 
 from __future__ import annotations
@@ -13,9 +16,9 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of its concurrency limit ("window").
+"""How many unclaimed deliveries a dispatcher keeps per endpoint, as a multiple of its concurrency limit ("window").
 
-The publisher uses the same multiple when it decides how many to publish.
+The dispatcher that publishes the IDs to Redis uses the same multiple when it decides how many to publish.
 """
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0

@@ -2,8 +2,8 @@
 
 Each such value is a gap: a part of the endpoint that could not be copied. A new gap pauses the endpoint.
 
-The original is the endpoint in Svix. `copy` is the endpoint that Relay already has, if any. `wanted` has the fields
-that the import will write. `known_gaps` are the IDs of the gaps that earlier imports found.
+The "original" is the endpoint in Svix, and its "copy" is the endpoint in Relay. `Copies.check` has Relay validate an
+endpoint's fields without storing them. It returns them normalized, or raises `Rejected`.
 
 The URL and the filters cannot be left out. An endpoint needs a URL, and without a filter it would queue messages that
 it must never get. These fields get placeholders, which send nothing and match nothing.
@@ -26,7 +26,11 @@ _OPTIONAL_REMEDY = "Enable the endpoint if it works without it."
 
 
 class RejectedValues:
-    """One endpoint's rejected values. `remove_from` fills in the public attributes."""
+    """One endpoint's rejected values. `remove_from` fills in the public attributes.
+
+    `copy` is empty if Relay does not have the endpoint yet. `known_gaps` are the IDs of the gaps that earlier imports
+    found. Any other gap is new.
+    """
 
     def __init__(self, copies: Copies, copy: Json, known_gaps: Collection[str]) -> None:
         self.gaps: dict[str, str] = {}  # The explanation of each gap, by ID.
@@ -38,7 +42,7 @@ class RejectedValues:
         self._url = ""  # Every check needs a URL, so `why_rejected` sends this one with the values under test.
 
     def remove_from(self, wanted: Json, secret: str | None, headers: Json) -> None:
-        """Remove the values that Relay rejects from `wanted`, in place, and normalize its URL.
+        """Remove the rejected values from `wanted`, the fields that the import will write, and normalize its URL.
 
         The whole endpoint is checked first. Only if Relay rejects it is each part checked separately.
         """
@@ -63,10 +67,9 @@ class RejectedValues:
         return None
 
     def _accepted_url(self) -> str:
-        """Return the URL to store: the original's, or if Relay rejects that, the copy's or the placeholder.
+        """Return the URL to store: the original's if Relay accepts it, else the copy's, else the placeholder.
 
-        Raise `Rejected` if the copy has a real URL and the gap is new. The original may have moved to another URL, and
-        its credentials must not be sent to the old one. Also raise it if Relay rejects even the placeholder.
+        Raise `Rejected` if the fallback cannot be used either.
         """
         try:
             return str(self._copies.check({"url": self._url})["url"])
@@ -76,9 +79,11 @@ class RejectedValues:
             if fallback_url == PLACEHOLDER_URL:
                 try:
                     self._copies.check({"url": fallback_url})
-                except Rejected:
+                except Rejected:  # Relay rejects even the placeholder, so report the problem with the real URL.
                     raise rejection from None
             elif _gap_id("URL", address) not in self._known_gaps:
+                # No earlier import rejected this address, so the original may have just moved to it. Its credentials
+                # must not be sent to the copy's old URL.
                 raise
             self.fields.add("url")
             self._add_gap("URL", address, "Allow it and import again, or set another URL.", str(rejection))
