@@ -89,12 +89,8 @@ class PendingRelease:
     is_unsigned: bool = False
 
     def can_merge(self, other: PendingRelease) -> bool:
-        return (self.reason, self.delay_seconds, self.error, self.dead_reason) == (
-            other.reason,
-            other.delay_seconds,
-            other.error,
-            other.dead_reason,
-        )
+        """Return whether the two differ only in their leases."""
+        return replace(self, leases=other.leases) == other
 
 
 class Recorder:
