@@ -22,7 +22,7 @@ async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor,
     await expect(inflow.locator(".big")).to_have_text("3")
     await expect(inflow.locator(".state.bad")).to_be_visible()
     await expect(inflow.get_by_role("link")).to_have_attribute("href", unrouted)
-    await expect(page.locator(f'.alert.bad a[href="{unrouted}"]')).to_be_visible()
+    await expect(page.locator(f'.alert.warn a[href="{unrouted}"]')).to_be_visible()
 
 
 @pytest.mark.slow
