@@ -70,10 +70,11 @@ def test_accepts_heads_that_a_gateway_rejects(connection: socket.socket, headers
     assert read_until(connection, b"\r\n\r\n").startswith(b"HTTP/1.1 200 ")
 
 
-@pytest.mark.parametrize("status", [204, 304])
+@pytest.mark.parametrize("status", [204, 205, 304])
 @pytest.mark.parametrize("mode", ["bigbody", "trickle"])
 def test_streaming_mode_returns_a_status_that_allows_no_body(client: httpx.Client, mode: str, status: int) -> None:
-    assert client.post(f"/{mode}?status={status}").status_code == status
+    response = client.post(f"/{mode}?status={status}")
+    assert (response.status_code, response.content) == (status, b"")
 
 
 def test_pipelined_responses_are_in_order(connection: socket.socket) -> None:

@@ -23,6 +23,7 @@ from relay.extras.testkit.verification import VerificationFailure
 MAX_WAIT_MS = 600_000
 MAX_BODY_KB = 1024 * 1024
 MAX_BOMB_MB = 1024
+_BODILESS_STATUSES = (204, 205, 304)
 
 HeaderLines = tuple[tuple[bytes, bytes], ...]
 
@@ -192,7 +193,7 @@ def _trickle(request: ModeRequest) -> Reply:
 
 
 def _if_body_allowed(reply: LargeBody | Trickle) -> Reply:
-    return _plain(reply.status) if reply.status in (204, 304) else reply
+    return _plain(reply.status) if reply.status in _BODILESS_STATUSES else reply
 
 
 def _reset(request: ModeRequest) -> Reply:
@@ -256,7 +257,7 @@ MODES: Mapping[str, Mode] = {
 
 def _plain(status: int) -> PlainResponse:
     """Return a response whose body is the status phrase, if the status allows a body."""
-    if status in (204, 205, 304):
+    if status in _BODILESS_STATUSES:
         return PlainResponse(status, ())
     try:
         phrase = HTTPStatus(status).phrase
