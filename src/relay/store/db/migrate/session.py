@@ -101,8 +101,7 @@ class MigrationSession:
         suspects = f"PostgreSQL process {holders}" if holders else "see pg_stat_activity"
         return (
             f"{self._step} did not get its locks within {seconds:g} s. Let backups and long transactions end "
-            f"({suspects}), then run `relay migrate` again. Running processes keep working, but cannot be restarted "
-            "until the migration is complete"
+            f"({suspects}), then run `relay migrate` again. Running processes keep working"
         )
 
     async def _interrupt_autovacuum(self, tables: Sequence[str]) -> None:
