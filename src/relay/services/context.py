@@ -45,7 +45,7 @@ from relay.store.replication.barrier import QuorumBarrier
 from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.outages import outage_problem
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import ErrorCode, Problem, ProblemError, too_many_requests
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -152,8 +152,7 @@ class Context:
         used, seconds_left = await self.deps.store(PortalSessions).count_request(self.tenant, quota)
         if used > PER_MINUTE[quota]:
             detail = f"The limit is {PER_MINUTE[quota]} {quota} a minute. Try again in {seconds_left} seconds."
-            retry_after = (b"retry-after", b"%d" % seconds_left)
-            raise ProblemError(Problem(ErrorCode.RATE_LIMITED, detail, headers=(retry_after,)))
+            raise ProblemError(too_many_requests(detail, seconds_left))
 
     async def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
         """Return the id of the `requested` tenant, or of the caller's tenant by default.

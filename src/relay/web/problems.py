@@ -369,6 +369,12 @@ def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:
     return ProblemError(Problem(code, detail, extra))
 
 
+def too_many_requests(detail: str, retry_after_seconds: int) -> Problem:
+    """Return a `rate_limited` problem, with the wait in both its document and its `Retry-After` header."""
+    header = (b"retry-after", b"%d" % retry_after_seconds)
+    return Problem(ErrorCode.RATE_LIMITED, detail, {"retry_after_seconds": retry_after_seconds}, (header,))
+
+
 def invalid(errors: Iterable[FieldError]) -> ProblemError:
     """Return a `ProblemError` with the code `invalid` that lists the field errors. There must be at least one."""
     listed = [{"pointer": error.pointer, "detail": error.detail} for error in islice(errors, MAX_FIELD_ERRORS)]

@@ -149,4 +149,6 @@ async def test_replays_are_limited(harness, organization):
     quota = PortalQuota.REPLAYS
     await harness.sql("update portal_usage set used = $1 where quota = $2", PER_MINUTE[quota] - 1, quota)
     assert (await harness.send("POST", path, body)).status == 202
-    assert (await harness.send("POST", path, body)).json()["code"] == "rate_limited"
+    limited = await harness.send("POST", path, body)
+    assert limited.json()["code"] == "rate_limited"
+    assert limited.json()["retry_after_seconds"] == int(limited.headers["retry-after"])

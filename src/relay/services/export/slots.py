@@ -5,17 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import ProblemError, too_many_requests
 
 MAX_EXPORTS = 16
 MAX_PER_ORGANIZATION = 8
 MAX_PER_TENANT = 2
 
-_BUSY = Problem(
-    ErrorCode.RATE_LIMITED,
-    "Too many exports are running. Try again when one has finished.",
-    headers=((b"retry-after", b"10"),),
-)
+_BUSY = too_many_requests("Too many exports are running. Try again when one has finished.", retry_after_seconds=10)
 
 
 class ExportSlots:

@@ -14,14 +14,12 @@ from contextlib import asynccontextmanager
 from relay.domain.runtime import Runtime
 from relay.store.catalog.schemas import SchemaCatalog
 from relay.store.db.fair_lock import FairLock
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import ProblemError, too_many_requests
 
 WAIT_SECONDS = 10.0
 MAX_REST_SECONDS = 1.0
 
-_BUSY = Problem(
-    ErrorCode.RATE_LIMITED, "Too many previews are running. Try again shortly.", headers=((b"retry-after", b"5"),)
-)
+_BUSY = too_many_requests("Too many previews are running. Try again shortly.", retry_after_seconds=5)
 
 
 class PreviewTurns:

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 from relay.gateway.ingest.append.submission import Submission
-from relay.web.problems import ErrorCode, Problem
+from relay.web.problems import Problem, too_many_requests
 
 BLOCK_SECONDS = 0.1
 """Maximum time to reject a tenant's events without asking the database. A raised limit applies within this time."""
@@ -16,12 +16,8 @@ BLOCK_SECONDS = 0.1
 def rate_limited(wait_seconds: float) -> Problem:
     """Return the error for an event whose tenant may post again in `wait_seconds`."""
     seconds = max(1, math.ceil(wait_seconds))
-    return Problem(
-        ErrorCode.RATE_LIMITED,
-        f"The tenant exceeded its limit of events per second. Send the event again in {seconds} s.",
-        {"retry_after_seconds": seconds},
-        ((b"retry-after", b"%d" % seconds),),
-    )
+    detail = f"The tenant exceeded its limit of events per second. Send the event again in {seconds} s."
+    return too_many_requests(detail, seconds)
 
 
 class BlockedTenants:
