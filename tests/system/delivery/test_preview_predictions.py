@@ -67,7 +67,8 @@ class Experiment:
             )
             return all(outcome for _, outcome in rows) and dict(rows)
 
-        found = await eventually(finished, DEADLINE, "every delivery has ended")
+        # A change of schemas can reject every event.
+        found = await eventually(finished, DEADLINE, "every delivery has ended") if accepted else {}
         self.outcomes = [found[each] if each in accepted else "rejected" for each in event_ids]
         self.stored |= accepted
 
