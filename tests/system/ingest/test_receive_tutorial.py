@@ -16,7 +16,7 @@ import stripe
 
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import RUN, blocks
-from tests.support.installation import RELAY, START_SECONDS, Service, free_port
+from tests.support.installation import RELAY, START_SECONDS, Service, eventually, free_port
 from tests.support.machine import OUTSIDER, new_machine, shell_blocks
 from tests.support.packaging import create_repository, install, run_offline
 from tests.support.servers.github import REPO, TOKEN, GitHubStub
@@ -207,4 +207,9 @@ async def test_production_steps_behind_caddy(embedded_installation, application,
             await machine.run(f"systemctl start relay; echo {TOKEN} > github-token")
             await machine.run(install_timer.replace("acme/shop", f"acme/shop --api-url {github.api_url}"))
         application.expect("/github push")
-        assert json.loads(await machine.run("relay sources show catch-up-shop"))["last_event"]
+
+        async def last_heartbeat():
+            return json.loads(await machine.run("relay sources show catch-up-shop"))["last_event"]
+
+        # The gateway stores a source's activity shortly after the event.
+        await eventually(last_heartbeat, 30, "the catch-up timer has sent its heartbeat")
