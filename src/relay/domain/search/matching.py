@@ -28,7 +28,7 @@ CONTEXT_BYTES = 40
 _ESCAPED_CONTEXT_BYTES = 8 * CONTEXT_BYTES
 """How many stored bytes to read on each side of a match.
 
-They fill an excerpt even if each of its bytes is stored as a six-byte escape, with room to spare for a cut escape.
+They fill an excerpt even if each of its bytes is stored as a six-byte escape, and one escape is cut off.
 """
 
 _ESCAPE = re.compile(rb"\\\\|\\u[dD][89abAB][0-9a-fA-F]{2}\\u[0-9a-fA-F]{4}|\\u[0-9a-fA-F]{4}")

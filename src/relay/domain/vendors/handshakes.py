@@ -143,7 +143,7 @@ def standard_challenge(request: VendorRequest, secret: str) -> Reply | Rejection
 
 
 def _has_only(body: bytes, path: tuple[str, ...]) -> bool:
-    """Return whether the body has room for nothing but a value at `path`.
+    """Return whether the body can contain nothing but a value at `path`.
 
     JSON must have exactly one member at each level of the path, under any name. A form must have only that field.
     """

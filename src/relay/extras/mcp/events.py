@@ -93,7 +93,7 @@ def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
     if match := receipt.get("match"):
         event["match"] = {"field": match["field"], "whole": match["whole"]}
         if reader.redactor.payloads and match["field"] == "payload":
-            reader.receipt(receipt["receipt_id"])  # This teaches the redactor the tokens in the vendor's query string.
+            reader.receipt(receipt["receipt_id"])  # This gives the redactor the tokens in the vendor's query string.
             # The API's own excerpt can start in the middle of a secret.
             payload = reader.payload(receipt["receipt_id"]) or ""
             event["untrusted"]["excerpt"] = reader.redactor.excerpt(payload, match["text"])
@@ -227,7 +227,7 @@ def get_attempts(reader: Reader, *, delivery_id: Id, limit: Limit = MAX_ATTEMPTS
     """List a delivery's latest attempts and waits, newest first. explain_event returns the delivery_id."""
     delivery = reader.delivery(delivery_id)
     if reader.redactor.payloads:
-        # Teach the redactor the tokens in the vendor's query string, because a handler can echo them.
+        # Give the redactor the tokens in the vendor's query string, because a handler can echo them.
         reader.receipt(delivery["receipt_id"])
     attempts = delivery["attempts"]
     for attempt in attempts:

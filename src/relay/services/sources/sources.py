@@ -168,7 +168,7 @@ async def remove_source(ctx: Context, source_id: UUID) -> None:
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
     """Create a vendor source and its endpoint, or neither.
 
-    No event can arrive between the two steps, because nobody knows the source's ingest URL yet.
+    No event can arrive between the two steps, because no sender has the source's ingest URL yet.
     """
     if new.provider is None:
         raise invalid_field("forward_to", _NEEDS_PROVIDER)

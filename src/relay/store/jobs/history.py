@@ -34,7 +34,7 @@ async def admit_job(transaction: StatementRunner, kind: JobKind, owner: str | UU
     """Prune old jobs before a new one, or raise `TooManyJobs`. Lock the owner first, and insert the job afterward."""
     if await transaction.fetch_value(kind.statement("count_running"), owner) >= MAX_RUNNING:
         raise TooManyJobs
-    await transaction.execute(kind.statement("prune"), owner, KEPT - 1)  # Leave room for the new job.
+    await transaction.execute(kind.statement("prune"), owner, KEPT - 1)  # The new job also counts.
 
 
 async def get_job(database: StatementRunner, kind: JobKind, tenant: str, job_id: UUID) -> asyncpg.Record | None:

@@ -115,7 +115,7 @@ def endpoint_fingerprint(
 ) -> str:
     """Hash an endpoint's signing key and headers, and its fields and script if given. `disabled` is ignored.
 
-    The hash always covers the key, so nobody without the key can use it to guess a password in the other parts.
+    The hash always covers the key, so a reader without the key cannot use it to guess a password in the other parts.
     """
     visible = {name.lower(): value for name, value in headers["headers"].items()}
     fields = {**(endpoint or {}), "disabled": None}

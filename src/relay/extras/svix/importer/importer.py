@@ -8,7 +8,7 @@ A `Copies` holds one list, such as an application's endpoints, by key: `original
 can have several labels over time, as the `sources` module explains.
 
 A leftover is a copy whose original was deleted. It must come from this source, be missing from a complete list, and not
-be found by its id. Leftover endpoints are disabled first, to make room for their replacements. The endpoints of
+be found by its id. Leftover endpoints are disabled first, so that their replacements fit. The endpoints of
 leftover applications are disabled last, once the whole source has been read.
 """
 
