@@ -19,7 +19,7 @@ from relay.extras.loadtest.measurement.progress import BacklogTrend
 from relay.extras.loadtest.receivers import ReceiverBehavior, TimedShare
 from relay.extras.loadtest.reports.steady import as_json, result, text
 from relay.extras.loadtest.scenarios import steady
-from relay.extras.loadtest.scenarios.steady import LoadSpec, SteadyResult, with_arrivals
+from relay.extras.loadtest.scenarios.steady import LoadSpec, SettledLoad, SteadyResult, with_arrivals
 from tests.extras.loadtest.texts import has_line_with, numbers
 from tests.support.installation import RELAY
 from tests.support.run import once
@@ -109,35 +109,35 @@ IDS = [str(uuid.UUID(int=number)) for number in range(4)]
 
 
 @pytest.mark.parametrize(
-    ("pending", "undeliverable", "check_backlog", "lost", "still_pending"),
+    ("backlog", "undeliverable", "lost", "still_pending"),
     [
-        (0, 0, True, 1, 0),  # One of three is missing and not pending.
-        (1, 0, True, 1, 1),  # The missing one is still pending.
-        (5, 5, True, 1, 0),  # All pending deliveries are for dead endpoints.
-        (6, 5, True, 1, 1),
-        (3, 5, True, 3, 0),  # Two deliveries for dead endpoints are also missing from the backlog.
-        (0, 0, False, 1, 0),  # The backlog is ignored when it may include other deliveries.
+        (0, 0, 1, 0),  # One of three is missing and not pending.
+        (1, 0, 1, 1),  # The missing one is still pending.
+        (5, 5, 1, 0),  # All pending deliveries are for dead endpoints.
+        (6, 5, 1, 1),
+        (3, 5, 3, 0),  # Two deliveries for dead endpoints are also missing from the backlog.
+        (None, 5, 1, 0),  # The backlog is ignored when it may include other deliveries.
     ],
 )
 def test_delivery_neither_arrived_nor_pending_is_lost(
-    pending: int, undeliverable: int, check_backlog: bool, lost: int, still_pending: int
+    backlog: int | None, undeliverable: int, lost: int, still_pending: int
 ) -> None:
     arrivals = {IDS[0]: 1.0, IDS[1]: 1.5}
-    measured = replace(HEALTHY, owed=pending, undeliverable=undeliverable, duplicates=2)
-    updated = with_arrivals(measured, arrivals, dict.fromkeys(IDS[:3], 0.5), check_backlog=check_backlog)
+    settled = SettledLoad(dict.fromkeys(IDS[:3], 0.5), successes=2, backlog=backlog)
+    updated = with_arrivals(replace(HEALTHY, undeliverable=undeliverable), arrivals, settled)
     assert (updated.lost, updated.owed, updated.duplicates) == (lost, still_pending, 0)
 
 
 def test_successes_beyond_the_arrivals_are_duplicates() -> None:
     arrivals = {IDS[0]: 1.0, IDS[1]: 1.0}
-    updated = with_arrivals(replace(HEALTHY, duplicates=3), arrivals, dict.fromkeys(IDS[:2], 0.5), check_backlog=True)
+    updated = with_arrivals(HEALTHY, arrivals, SettledLoad(dict.fromkeys(IDS[:2], 0.5), successes=3, backlog=0))
     assert (updated.lost, updated.duplicates) == (0, 1)
     assert Histogram.decode(updated.arrived).seconds_at(1.0) == pytest.approx(0.5, rel=0.001)
 
 
 def test_unknown_arrival_has_no_latency() -> None:
     arrivals = {IDS[0]: 1.0, IDS[3]: 1.0}
-    updated = with_arrivals(replace(HEALTHY, duplicates=2), arrivals, {IDS[0]: 0.5}, check_backlog=True)
+    updated = with_arrivals(HEALTHY, arrivals, SettledLoad({IDS[0]: 0.5}, successes=2, backlog=0))
     assert (Histogram.decode(updated.arrived).total, updated.lost, updated.duplicates) == (1, 0, 0)
 
 

@@ -161,6 +161,18 @@ class _Deployment:
     sink: Sink
 
 
+@dataclass(frozen=True, slots=True)
+class SettledLoad:
+    """The state of a load's deliveries after they have stopped arriving."""
+
+    due: Mapping[str, float]
+    """The scheduled time of each delivery, by ID."""
+    successes: int
+    """The number of requests that the sink accepted, including duplicates."""
+    backlog: int | None
+    """The number of pending deliveries, including those to dead endpoints. It is None if they were not counted."""
+
+
 def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, MachineInfo]:
     """Run the load in a temporary environment. Raise `RuntimeError` if a child process fails."""
     with bench_environment(on_progress) as env:
@@ -188,14 +200,14 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
         ):
             await wait_until_ready(bind, gateway)
             deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
-            partial_result, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
-        return with_arrivals(partial_result, sink.arrivals(), due, check_backlog=check_backlog)
+            partial_result, settled = await _send_load(load, env, deployment, check_backlog=check_backlog)
+        return with_arrivals(partial_result, sink.arrivals(), settled)
 
 
 async def _send_load(
     load: LoadSpec, env: BenchEnvironment, deployment: _Deployment, *, check_backlog: bool
-) -> tuple[SteadyResult, dict[str, float]]:
-    """Send the load. Return a partial result, which `with_arrivals` completes, and each delivery's scheduled time."""
+) -> tuple[SteadyResult, SettledLoad]:
+    """Send the load. Return a partial result, which `with_arrivals` completes, and the state of the deliveries."""
     sink = deployment.sink
     schedule_file = env.directory / "due"  # The generator writes the scheduled times to this file.
     environ = await _generator_environ(load, deployment.url)
@@ -224,13 +236,12 @@ async def _send_load(
             answered_ms=Histogram.decode(report["latencies"]).percentiles(),
             arrived_ms={},
             lost=0,
-            duplicates=counts.successes,  # `with_arrivals` subtracts the first arrivals.
+            duplicates=0,
             gateway_us=gateway_us,
             dispatcher_us=dispatcher_us,
             postgres_us=postgres_us,
             answered=report["latencies"],
             deliveries=len(due) + undeliverable,
-            owed=backlog,
             undeliverable=undeliverable,
             refusals={"failed": counts.failed, "throttled": counts.throttled, "slow": counts.slow, "cut": counts.cut},
             late_ms=round(report["late"] * 1000, 3),
@@ -238,26 +249,23 @@ async def _send_load(
             queue=observer.queue(),
             memory=observer.memory(),
         )
-    return steady, due
+    return steady, SettledLoad(due, counts.successes, backlog if check_backlog else None)
 
 
-def with_arrivals(
-    steady: SteadyResult, arrivals: Mapping[str, float], due: Mapping[str, float], *, check_backlog: bool
-) -> SteadyResult:
+def with_arrivals(steady: SteadyResult, arrivals: Mapping[str, float], settled: SettledLoad) -> SteadyResult:
     """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
 
-    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times. In the partial result,
-    `duplicates` holds the total number of arrivals, and `owed` holds the whole remaining backlog.
+    `arrivals` maps delivery IDs to their arrival times.
     """
     arrived = Histogram()
-    for delivery in due.keys() & arrivals.keys():
-        arrived.record(arrivals[delivery] - due[delivery])
-    missing = len(due) - arrived.total
+    for delivery in settled.due.keys() & arrivals.keys():
+        arrived.record(arrivals[delivery] - settled.due[delivery])
+    missing = len(settled.due) - arrived.total
     # A missing delivery is either still pending in the database, or gone.
     gone, still_pending = missing, 0
-    if check_backlog:
+    if settled.backlog is not None:
         # Deliveries to dead endpoints should all stay pending. If some do not, this can be negative and add to `gone`.
-        live_backlog = steady.owed - steady.undeliverable
+        live_backlog = settled.backlog - steady.undeliverable
         still_pending = min(missing, max(0, live_backlog))
         gone = max(0, missing - live_backlog)
     return replace(
@@ -266,7 +274,7 @@ def with_arrivals(
         arrived=arrived.encode(),
         lost=gone + still_pending,
         owed=still_pending,
-        duplicates=steady.duplicates - len(arrivals),
+        duplicates=settled.successes - len(arrivals),
     )
 
 
