@@ -285,3 +285,10 @@ def test_slack_stores_messages_and_returns_plain_text(client):
     assert client.post(f"/services/T1/B2/{HOOK}", json={"text": "x"}).headers["retry-after"] == "2"
     assert [each["pings"] for each in messages(client, "/slack/B2")] == [["<!here>"]]
     assert HOOK not in client.get("/received").text
+
+
+def test_message_ids_are_not_reused_after_a_reset(client: httpx.Client) -> None:
+    before = send_telegram(client, "first").json()["result"]["message_id"]
+    client.delete("/telegram/42").raise_for_status()
+    after = send_telegram(client, "second").json()["result"]["message_id"]
+    assert (before, after) == (1, 2)

@@ -5,6 +5,7 @@ The state is limited in size and never includes tokens. Each platform's module i
 
 from __future__ import annotations
 
+import itertools
 import re
 from collections import deque
 from collections.abc import Callable, Mapping
@@ -80,6 +81,7 @@ class FakeChatService:
     def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], RateLimit]) -> None:
         self.errors = errors
         self._default_limit = default_limit
+        self._message_numbers = itertools.count(1)
         self.reset(None)
 
     def reset(self, chat_id: str | None) -> None:
@@ -99,9 +101,9 @@ class FakeChatService:
         return [message for message in self._messages if message.to == chat_id]
 
     def store(self, message: Message, body: bytes) -> int:
-        """Store a message, and return how many messages are now stored."""
+        """Store a message, and return its number. A number is never reused, even after a reset."""
         self._messages.append(replace(message, body=body[:MAX_STORED_BODY_BYTES].decode(errors="replace")))
-        return len(self._messages)
+        return next(self._message_numbers)
 
     def next_scripted_error(self, chat_id: str) -> ScriptedError | None:
         """Return the error that the chat is configured to return, if any, and reduce its remaining count by one."""
