@@ -7,6 +7,7 @@ restores only rows and sequences, so the plans stay valid. If a test changed any
 from collections import defaultdict
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
+from unittest.mock import patch
 
 import asyncpg
 
@@ -123,7 +124,8 @@ class Pools:
         idle = self._idle[frozenset(options.items())]
         pool = idle.pop() if idle else None
         if pool is None or not await _is_open(pool):
-            pool = await Database.connect(self.dsn, statement_cache_size=CACHED_STATEMENTS, **options)
+            with patch("relay.store.db.database.STATEMENT_CACHE_SIZE", CACHED_STATEMENTS):
+                pool = await Database.connect(self.dsn, **options)
         try:
             yield pool
         finally:

@@ -162,7 +162,6 @@ class Database(StatementRunner):
         timeout: float | None = None,
         pooled: bool = False,
         connect_seconds: float = CONNECT_TIMEOUT,
-        statement_cache_size: int = STATEMENT_CACHE_SIZE,
     ) -> Database:
         """Open a pool of up to `size` connections with `name` as their `application_name`.
 
@@ -202,7 +201,7 @@ class Database(StatementRunner):
                 timeout=connect_seconds,
                 command_timeout=timeout,
                 server_settings=server_settings,
-                statement_cache_size=0 if pooled else statement_cache_size,
+                statement_cache_size=0 if pooled else STATEMENT_CACHE_SIZE,
                 reset=_skip_reset,
             )
         setup_sql = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
