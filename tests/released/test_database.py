@@ -495,6 +495,21 @@ def test_an_organization_erases_an_old_subject_of_its_customer(recording, just_m
     assert [(each["status"], each["count"]) for each in erasures] == [("done", 0), ("done", 1)]
 
 
+@since("0.7.0")
+def test_the_inflow_signal_keeps_its_reasons(recording, just_migrated_dsn, tmp_path):
+    expected = recording.checks["inflow"]
+    tenant = expected["headers"]["Relay-Tenant"]
+    # The signal covers only the last 15 minutes. The count is in the second table once it is aggregated.
+    with psycopg.connect(just_migrated_dsn) as connection:
+        connection.execute("update dead_letters_noted set at = now() where tenant = %s", [tenant])
+        connection.execute("update dead_letter_minutes set minute = now() where tenant = %s", [tenant])
+    settings = {**SETTINGS, "RELAY_SECRET_KEYS": recording.secret_keys}
+    with closing(Installation(tmp_path, just_migrated_dsn, settings)) as relay, connect(relay.gateway().url) as client:
+        inflow = client.get("/v1/signals", headers=expected["headers"]).json()["dead_letter_inflow"]["data"]
+
+    assert {row["consumer"]: row["reasons"] for row in inflow} == expected["reasons"]
+
+
 @since("0.4.0")
 def test_forwarding_endpoints_have_their_sources(release, relay):
     if release.name != "0.4.0":

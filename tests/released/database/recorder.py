@@ -23,6 +23,7 @@ from tests.released.database.endpoint_options import EndpointOptions
 from tests.released.database.formats import Formats
 from tests.released.database.forwarding import Forwarding
 from tests.released.database.handlers import Handlers
+from tests.released.database.inflow import Inflow
 from tests.released.database.jobs import Jobs
 from tests.released.database.notices import Notices
 from tests.released.database.payload_versions import PayloadVersions
@@ -145,6 +146,7 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             PayloadVersions(scenario),
             SchemaPins(scenario),
             Throttling(scenario),
+            Inflow(scenario),
             Search(scenario, relay),
             Notices(scenario),
             SourceOutcomes(scenario),

@@ -42,6 +42,7 @@ class Scenario:
     - `replayed` has the bodies that each path must receive from deliveries that do not exist yet.
     - `notices` has the kinds of notices that each path must receive.
     - `throttled` has the deliveries whose first request gets a 429.
+    - `inflow` has the reasons under which a tenant's inflow signal counts each endpoint's dead letters.
     - `jobs` must get their responses once the dispatcher has finished its background work.
 
     The recorder reads every resource of `tenants`, and each path in `reads` with its headers.
