@@ -49,7 +49,7 @@ def group_by_cause(endpoints: Sequence[FailingEndpoint]) -> list[list[FailingEnd
 
 def next_step(endpoint: FailingEndpoint) -> str:
     command = f"relay deliveries list --endpoint {ids.write(ids.ENDPOINT, endpoint.id)} --tenant {endpoint.tenant}"
-    return f"See the attempts with `{command}`."
+    return f"See the attempts at {endpoint.name} with `{command}`."
 
 
 def failing_findings(endpoints: Sequence[FailingEndpoint], *, is_complete: bool) -> Findings:
