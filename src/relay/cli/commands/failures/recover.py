@@ -96,14 +96,14 @@ def _show(recovery: RecoveryShown, streams: Streams) -> None:
         streams.document(recovery)
         return
     endpoints = recovery["endpoints"]
-    queued = "would be queued" if recovery["dry_run"] else "queued"
+    would_be = "would be " if recovery["dry_run"] else ""
     causes = f"{recovery['redriven']:,} dead or retrying, {recovery['replayed']:,} previously skipped"
     fields = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
-        "deliveries": f"{recovery['count']:,} {queued}: {causes}",
+        "deliveries": f"{recovery['count']:,} {would_be}queued: {causes}",
         "endpoints": (
             f"{endpoints['recovered']:,} of {endpoints['found']:,} processed, "
-            f"{endpoints['enabled']:,} re-enabled, {endpoints['probed']:,} probed"
+            f"{endpoints['enabled']:,} {would_be}re-enabled, {endpoints['probed']:,} {would_be}probed"
         ),
         "since": recovery["since"],
         "id": recovery["id"],
