@@ -81,6 +81,8 @@ async def fill(dsn: str, size: Size) -> None:
     database = await Database.connect(dsn, name="filler", size=1, timeout=600)
     async with database.connection() as connection:
         endpoints = await bulk.add_endpoints(connection, size.endpoints)
+        # After ten minutes without a response, a claim would take only one delivery from each endpoint.
+        await connection.execute("update endpoint_state set answered_at = now() + interval '1 day'")
     today = datetime.now(UTC).date()
     for days in range(DAYS if size.per_day else 0):
         day = today - timedelta(days=days + 2)
