@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from datetime import date, datetime, timedelta
 from uuid import UUID
 
@@ -79,10 +80,13 @@ async def move_to_just_before(database: Database, receipt: UUID, midnight: datet
 
 async def _move(database: Database, new_ids: dict[UUID, UUID], age: timedelta) -> None:
     """Give each event's rows the time prefix and day of its new id, and subtract `age` from their timestamps."""
+    by_prefix = defaultdict(list)  # Events of the same millisecond move together.
+    for receipt, new_id in new_ids.items():
+        by_prefix[ids.day_of(new_id), str(new_id)[:13]].append(receipt)
     async with database.transaction() as connection:
-        for receipt, new_id in new_ids.items():
+        for (day, prefix), receipts in by_prefix.items():
             for statement in (_AGE, _AGE_GENERATIONS, _AGE_DELIVERIES, _AGE_RECEIPTS, _AGE_KEYS):
-                await connection.execute(statement, [receipt], ids.day_of(new_id), str(new_id)[:13], age)
+                await connection.execute(statement, receipts, day, prefix, age)
 
 
 async def prune_day(retention, day, days, **limits):
