@@ -214,7 +214,7 @@ async def test_a_scripts_results_are_inert_and_accessible(visitor, showcase, axe
 @pytest.mark.slow
 async def test_a_changes_impact_is_inert(visitor, relay):
     organization = relay.new_tenant(kind="organization")
-    customer = organization.new_customer(hostile("customer", 100), "ada")
+    customer = organization.new_customer(hostile("name", 100), f"<{MARK}>customer")  # A preview shows the uid.
     path = f"endpoints/{customer.endpoint(hostile('consumer', 100), relay.unused_url)}"
     text = hostile("payload", 100) + BIDI + "W" * 300
     customer.send("order.paid", {text: 1}, idempotency_key=json.dumps(f'"><{MARK}>id'))
@@ -246,6 +246,9 @@ async def test_customers_names_are_inert_on_an_organizations_pages(visitor: Visi
         customer.endpoint(
             hostile("consumer", 100), relay.unused_url.replace("/ok/nowhere", "/status/422"), retry={"max_attempts": 1}
         )
+        # The overview lists a customer whose disabled endpoint has a backlog, but not one with a single failure.
+        disabled = customer.endpoint("disabled", relay.unused_url, when_disabled="hold")
+        customer.call("POST", f"/v1/endpoints/{disabled}/disable")
         receipt = customer.send("order.paid")
         await customer.until(receipt, lambda each: each[hostile("consumer", 100)]["status"] == "dead", "a dead letter")
     _, page = await visitor.signed_in(PHONE, key=organization.admin)
