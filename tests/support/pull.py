@@ -3,6 +3,8 @@
 import asyncio
 import json
 
+from relay.domain.delivery.pull import expired_attempt
+from relay.store.queue.pull import PullQueue
 from tests.gateway.api.harness import ENDPOINTS, JSON
 from tests.support.asgi import call
 
@@ -48,3 +50,11 @@ class Consumer:
         reply = await self.call(verb, leases=[each["lease"] for each in items], **options)
         assert reply.status == 200, reply
         return reply.json()
+
+
+async def expire_leases(harness, *, record=True):
+    await harness.sql("update deliveries set lease_until = now() - interval '1 second' where lease_until is not null")
+    if record:
+        leased = await harness.api.state.deps.store(PullQueue).find_expired(batch=100)
+        policies = await harness.api.state.deps.destinations.retry_policies([each.endpoint_id for each in leased])
+        await harness.queue.record([expired_attempt(each, policies[each.endpoint_id][1]) for each in leased])

@@ -12,7 +12,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.config_files.services.writing import MAX_ATOMIC_CHANGES
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints.models import EndpointNew
-from tests.services.resending.test_replays import replay
+from tests.services.resending.replays import replay
 from tests.support.credentials import bearer
 
 URL = "https://example.com/hooks"

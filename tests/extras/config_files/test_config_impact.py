@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from relay.web.problems import ErrorCode, reject
-from tests.services.sources.test_source_changes import authenticate
+from tests.services.sources.management import authenticate
 
 URL = "https://example.com/hooks"
 LEDGER = {"url": URL, "event_types": ["a"], "filter": {"data": {"country": "no"}}}

@@ -9,7 +9,7 @@ from relay.extras.config_files.parsing import yaml_text
 from relay.extras.config_files.parsing.variables import Variables
 from tests.extras.config_files.test_config import SECRET, URL, apply, export
 from tests.extras.config_files.test_config_sources import create_all, listed, signing_secret
-from tests.services.sources.test_source_changes import authenticate, create_source
+from tests.services.sources.management import authenticate, create_source
 
 STRIPE = {"provider": "stripe", "secret": "whsec_hunter"}
 FORWARDING = {"sources": {"pay": STRIPE | {"forward_to": URL}}}

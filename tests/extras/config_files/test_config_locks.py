@@ -17,7 +17,7 @@ from tests.extras.config_files.test_config import SECRET, URL, export
 from tests.extras.config_files.test_config_sources import create_all, listed
 from tests.gateway.api.harness import DEADLINE, JSON
 from tests.services.receipts.test_acks import ack
-from tests.services.sources.test_source_changes import OTHER, SOURCES, SUBJECT, authenticate, create_source
+from tests.services.sources.management import OTHER, SOURCES, SUBJECT, authenticate, create_source
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.gates import gate

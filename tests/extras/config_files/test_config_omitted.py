@@ -3,7 +3,7 @@
 import pytest
 
 from tests.extras.config_files.test_config import ENDPOINTS, URL, apply, export
-from tests.services.sources.test_source_changes import authenticate
+from tests.services.sources.management import authenticate
 
 CODE = "function handler(webhook) { return webhook; }"
 DELETIONS = [

@@ -6,8 +6,8 @@ from datetime import datetime, timedelta
 import pytest
 
 from tests.extras.config_files.test_config import URL
-from tests.services.sources.test_source_changes import SOURCES, authenticate, patch
-from tests.services.sources.test_vendor_sources import rotate, secrets
+from tests.services.sources.management import SOURCES, authenticate, patch
+from tests.services.sources.vendor_sources import rotate, secrets
 
 ONE, TWO, THREE = ("whsec_" + letter * 32 for letter in "ABC")
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")

@@ -10,8 +10,8 @@ from relay.domain.endpoints.routing_warnings import MAX_CHECKED
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.sources.models import SourceNew
 from tests.extras.config_files.test_config import URL, apply, export, wait_until_blocked
-from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
-from tests.services.sources.test_vendor_sources import rotate, secrets
+from tests.services.sources.management import SOURCES, authenticate, create_source, error_summary, patch
+from tests.services.sources.vendor_sources import rotate, secrets
 from tests.store import bulk
 
 HMAC = {"header": "X-Mac", "prefix": "v1="}

@@ -11,7 +11,7 @@ from relay.domain.notices.changes import CUSTOMER_LIMIT, TEAM_LIMIT
 from relay.domain.telemetry.events import EmailNotSent
 from relay.extras.notices.smtp import Mailer, SmtpServer
 from relay.store.erasure.customers import DeletionSteps
-from tests.services.customers.test_portal_rights import portal_headers
+from tests.services.customers.access import portal_headers
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing
 from tests.support.failing import exhaust, fail_for, fail_script, gone, stay_silent, succeed

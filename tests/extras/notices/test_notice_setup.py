@@ -11,7 +11,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.maintenance.service_settings import save_service_settings
 from tests.gateway.api.harness import URL
-from tests.services.signals.test_doctor import doctor, levels
+from tests.services.signals.doctor import doctor, levels
 from tests.support.credentials import TENANT, bearer
 from tests.support.failing import succeed
 

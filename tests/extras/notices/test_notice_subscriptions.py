@@ -10,10 +10,10 @@ from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import ALL_STATUSES, MessageStore, Selection
 from tests.extras.config_files.test_config import URL, apply, export
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.resending.test_recoveries import outage, recover
-from tests.services.resending.test_replays import deliver, pending, replay
+from tests.services.resending.recoveries import outage, recover
+from tests.services.resending.replays import deliver, pending, replay
+from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.test_flow_warnings import diagnose
-from tests.services.sources.test_source_changes import authenticate, create_source
 from tests.support.failing import exhaust
 
 NOTICES = {"event_types": ["relay.notice"]}

@@ -4,9 +4,9 @@ from html import unescape
 
 from relay.wording.examples import OTHER_VERSION
 from tests.extras.portal.test_pages import BASE, customer
-from tests.services.endpoints.test_own_format import set_defaults
-from tests.services.endpoints.test_payload_slips import NEW as NEW_CHANNEL
-from tests.services.endpoints.test_payload_slips import OLD, publish_both_versions
+from tests.services.endpoints.defaults import set_defaults
+from tests.services.endpoints.versioned_events import NEW as NEW_CHANNEL
+from tests.services.endpoints.versioned_events import OLD, publish_both_versions
 from tests.services.preview.support import LARGE
 
 EDIT, NEW = f"{BASE}/endpoints/{{id}}/edit", f"{BASE}/endpoints/new"

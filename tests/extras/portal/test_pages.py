@@ -15,11 +15,11 @@ from relay.extras.ui import wording
 from relay.services.receipts.models import DeliveryShown
 from tests.extras.console.harness import FORM, Page
 from tests.gateway.api.harness import JSON, attempt_record
-from tests.services.failures.test_disabled_periods import disable
-from tests.services.resending.test_recoveries import finish
-from tests.services.resending.test_replays import finish as finish_replay
-from tests.services.resending.test_replays import pending
-from tests.services.scheduling.test_cancel import replace as replace_event
+from tests.services.failures.disabling import disable
+from tests.services.resending.recoveries import finish
+from tests.services.resending.replays import finish as finish_replay
+from tests.services.resending.replays import pending
+from tests.services.scheduling.waiting import replace as replace_event
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.failing import gone

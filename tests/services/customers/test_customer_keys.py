@@ -9,10 +9,9 @@ import pytest
 from relay.domain.egress.policy import EgressPolicy
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.net.certificate_authority import CertificateAuthority
-from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, destination, sign_in
-from tests.support.credentials import bearer
+from tests.services.customers.access import ELSEWHERE, restrict, use_own_key
+from tests.services.endpoints.editing import OAUTH2, change, destination, sign_in
 
-ELSEWHERE = "https://other.example.com/"
 ALL = {"headers", "oauth2", "tls"}
 
 
@@ -21,15 +20,6 @@ def secrets():
     identity = CertificateAuthority().issue("client.example.com")
     tls = {"client_certificate": identity.certificate_pem, "client_key": identity.key_pem}
     return {"headers": {"X-Api-Key": "org-key"}, "oauth2": OAUTH2, "tls": tls}
-
-
-async def use_own_key(harness, organization):
-    key = await harness.credentials.key("admin", tenant=organization.customers["ada"])
-    harness.default_headers[:] = [bearer(key.secret)]
-
-
-async def restrict(harness, tenant, value=True):
-    return await harness.send("PATCH", f"/v1/tenants/{tenant}", {"restrict_customer_keys": value})
 
 
 async def sent_after(harness, endpoint, **fields):

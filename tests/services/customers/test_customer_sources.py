@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.services.customers.test_customer_keys import restrict, use_own_key
+from tests.services.customers.access import restrict, use_own_key
 from tests.support.asgi import call
 
 SOURCES = "/v1/sources"

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.services.customers.access import portal_headers
 from tests.services.customers.test_customer_isolation import OPERATIONS, Victim, attempts, path_of, send
 from tests.support.credentials import bearer
 
@@ -27,11 +28,6 @@ async def customer(harness, organization, uid):
     filled.closed_receipt = (await harness.post_event())["receipt_id"]
     await filled.fill()
     return filled
-
-
-async def portal_headers(harness, organization, uid, **fields):
-    organization.act_in()
-    return [bearer((await harness.send("POST", f"/v1/tenants/{uid}/portal-sessions", fields)).json()["token"])]
 
 
 async def statuses(harness, owner, headers):

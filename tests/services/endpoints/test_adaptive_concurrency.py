@@ -4,7 +4,7 @@ import pytest
 
 from tests.extras.config_files.test_config import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.endpoints.test_portal_endpoints import change, sign_in
+from tests.services.endpoints.editing import change, sign_in
 
 ON, OFF = {"adaptive_concurrency": True}, {"adaptive_concurrency": False}
 

@@ -6,8 +6,8 @@ import pytest
 
 from relay.domain.egress.policy import EgressPolicy
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.customers.test_customer_keys import use_own_key
-from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, sign_in
+from tests.services.customers.access import use_own_key
+from tests.services.endpoints.editing import OAUTH2, change, sign_in
 
 
 @pytest.mark.parametrize("caller", ["team", "team in customer", "customer's key", "portal"])

@@ -5,11 +5,11 @@ import pytest
 from relay.wording.impact import predates_channels
 from tests.extras.notices.test_problem_notices import Team
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.endpoints.test_own_format import rejected, set_defaults
-from tests.services.failures.test_disabled_periods import act, disable
+from tests.services.endpoints.defaults import rejected, set_defaults
+from tests.services.failures.disabling import act, disable
 from tests.services.preview.support import preview, succeed
-from tests.services.resending.test_recoveries import SKIPPING, outage, recover
-from tests.services.resending.test_replays import pending, replay
+from tests.services.resending.recoveries import SKIPPING, outage, recover
+from tests.services.resending.replays import pending, replay
 from tests.support.failing import exhaust
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer

@@ -9,16 +9,12 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.transports.http.request import prepare
 from tests.extras.config_files.test_config import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.endpoints.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.services.endpoints.defaults import rejected, set_defaults
+from tests.services.endpoints.editing import OAUTH2, change, destination, sign_in
 from tests.transports.samples import BODY, CLAIMED, ENTROPY
 
 HMAC = {"header": "X-Acme-Proof"}
 FORMAT = {"hmac": HMAC, "event_id_header": "X-Acme-Id", "event_type_header": "X-Acme-Event"}
-
-
-def rejected(reply):
-    assert reply.status == 422, reply.json()
-    return reply.json()["errors"][0]["pointer"]
 
 
 def format_of(endpoint):
@@ -33,10 +29,6 @@ async def signs_with(harness, endpoint, key):
 
 async def rotate(harness, endpoint, **body):
     return await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret", body)
-
-
-async def set_defaults(harness, tenant, **defaults):
-    return await harness.send("PATCH", f"/v1/tenants/{tenant}", {"endpoint_defaults": defaults})
 
 
 async def test_edit_that_would_break_the_format_is_rejected(harness):

@@ -10,23 +10,12 @@ from relay.services.endpoints.default_channels import missing_channel_warnings
 from relay.web.auth.caller import ANONYMOUS
 from relay.wording.impact import findings, is_harmful
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.endpoints.test_own_format import set_defaults
+from tests.services.endpoints.defaults import set_defaults
+from tests.services.endpoints.versioned_events import NEW, OLD, publish, publish_both_versions
 from tests.services.preview.support import LARGE, preview, succeed
 from tests.support.organizations import create_organization
 
-OLD, NEW = "2026-03-01", "2027-01-15"
 EITHER = {"$or": [LARGE, {"data": {"total": {"$gte": 100}}}]}
-
-
-async def publish(harness, event_type, *channels, **payload):
-    item = {"type": event_type, "payload": payload, "channels": channels}
-    (result,) = (await succeed(harness, "POST", "/v1/events/batch", [item]))["data"]
-    assert "error" not in result
-
-
-async def publish_both_versions(harness):
-    await publish(harness, "invoice.paid", OLD, amount=500)
-    await publish(harness, "invoice.paid", NEW, total=500)
 
 
 async def change_by_api(harness, organization, channels):

@@ -5,29 +5,13 @@ from ipaddress import ip_network
 
 import pytest
 
-from relay.domain import ids
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS
 from relay.transports.http.request import prepare
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.net.certificate_authority import CertificateAuthority
-from tests.services.customers.test_portal_rights import portal_headers
+from tests.services.endpoints.editing import OAUTH2, change, destination, sign_in
 from tests.support.credentials import bearer
-
-OAUTH2 = {"token_url": "https://auth.example.com/token", "client_id": "org", "client_secret": "org-secret"}
-
-
-async def sign_in(harness, organization):
-    harness.default_headers[:] = await portal_headers(harness, organization, "ada")
-
-
-async def change(harness, endpoint, **fields):
-    return await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", fields)
-
-
-async def destination(harness, endpoint):
-    (found,) = (await harness.destinations.read([ids.parse(ids.ENDPOINT, endpoint["id"])])).values()
-    return found
 
 
 async def test_session_stays_within_the_organizations_defaults(harness, organization):

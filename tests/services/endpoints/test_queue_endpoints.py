@@ -8,8 +8,8 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.settings import read
 from tests.gateway.api.harness import ENDPOINTS, URL, attempt_record
-from tests.services.endpoints.test_declared_transports import BROKER, KEY, QUEUE, USER, rejected
-from tests.services.endpoints.test_portal_endpoints import change
+from tests.services.endpoints.editing import change
+from tests.services.endpoints.queue_endpoints import BROKER, KEY, QUEUE, USER, rejected
 
 RABBITMQ = {"url": "amqps://broker.example.com/?exchange=events", "login": USER}
 

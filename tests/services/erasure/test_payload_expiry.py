@@ -14,8 +14,8 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from tests.gateway.api.harness import DEADLINE
-from tests.services.resending.test_recoveries import outage, recover
-from tests.services.resending.test_replays import deliver, finish, start
+from tests.services.resending.recoveries import outage, recover
+from tests.services.resending.replays import deliver, finish, start
 from tests.support.database import tables_containing
 
 MARKER = "Lovelace"

@@ -5,26 +5,9 @@ from importlib.resources import files
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS
-from tests.support.failing import fail, fail_for, gone
+from tests.services.failures.disabling import act, disable
 
 SKIPPED = "select r.id from receipts r join disabled_periods p on p.skips and p.rules_versions @> r.rules_version"
-
-
-async def act(harness, endpoint, action):
-    assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/{action}")).status == 200
-
-
-async def disable(harness, endpoint, cause):
-    """Post an event, then have the endpoint disabled. Return the event."""
-    posted = await harness.post_event()
-    if cause == "manual":
-        await act(harness, endpoint, "disable")
-    elif cause == "gone":
-        await gone(harness)
-    else:
-        await fail(harness)
-    await fail_for(harness, 61)
-    return posted
 
 
 @pytest.mark.parametrize("cause", ["manual", "failing", "gone"])

@@ -7,7 +7,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from relay.extras.svix.rules.endpoints import LIMITS as SVIX_OPTIONS
-from tests.services.resending.test_recoveries import recover
+from tests.services.resending.recoveries import recover
 from tests.support.credentials import bearer
 from tests.support.harness_vendor import create_vendor
 from tests.support.simulated_endpoint import SimulatedEndpoint

@@ -4,9 +4,8 @@ import pytest
 
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.test_operational_events import subscribe, types
-from tests.services.pull.test_pull import expire_leases
 from tests.support.failing import fail, stay_silent
-from tests.support.pull import Consumer
+from tests.support.pull import Consumer, expire_leases
 
 
 async def test_consumer_that_acks_every_expired_lease_stays_active(harness):

@@ -17,7 +17,7 @@ from relay.store.jobs.kinds import BULK_JOBS, KINDS, RECOVERIES, REPLAYS
 from relay.store.jobs.steps import JobSteps, failing_jobs
 from relay.store.maintenance.pending_work import PendingWork
 from tests.gateway.api.harness import new_id
-from tests.services.resending.test_replays import start, steps
+from tests.services.resending.replays import start, steps
 from tests.support.installation import eventually
 from tests.support.runtime import fast_runtime
 

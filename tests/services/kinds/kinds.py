@@ -6,8 +6,8 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.svix import ids as svix_ids
-from tests.services.scheduling.test_cancel import replace
-from tests.services.sources.test_source_tests import create, send_real, send_test
+from tests.services.scheduling.waiting import replace
+from tests.services.sources.trial_events import create, send_real, send_test
 from tests.support.pull import Consumer
 
 HOUR = 3_600

@@ -20,8 +20,8 @@ from tests.extras.notices.test_emails import scene
 from tests.extras.notices.test_problem_notices import team
 from tests.gateway.api.scopes.applications import SESSIONS, Site
 from tests.services.kinds.kinds import STATES, Handler, PullHandler
-from tests.services.resending import test_recoveries, test_replays
-from tests.services.signals.test_doctor import doctor, levels
+from tests.services.resending import recoveries, replays
+from tests.services.signals.doctor import doctor, levels
 from tests.support.consistency import assert_consistent_through
 from tests.support.notices import pass_time
 
@@ -197,9 +197,9 @@ class Customer(Site):
         return reply
 
     async def finish_jobs(self):
-        await test_replays.finish(self.harness)
+        await replays.finish(self.harness)
         bulk = BulkSteps(self.harness.database, entropy=os.urandom)
-        while await test_recoveries.step(self.harness) or await bulk.take_step():
+        while await recoveries.step(self.harness) or await bulk.take_step():
             pass
 
     async def resent(self, deliveries):

@@ -11,13 +11,13 @@ from relay.store.db import statements
 from relay.store.erasure.customers import DeletionSteps
 from relay.store.queue.ordering import OrderChangeSteps, OrderingStore
 from relay.store.replays.steps import ReplaySteps
-from tests.gateway.api.harness import ENDPOINTS, JSON, new_id
+from tests.gateway.api.harness import ENDPOINTS, JSON
+from tests.services.ordering.ordered_events import BATCH, claim, drain, post
 from tests.support.asgi import call
-from tests.support.claiming import claim_due, seconds_to_next_due
-from tests.support.failing import exhaust, succeed, sweep
+from tests.support.claiming import seconds_to_next_due
+from tests.support.failing import exhaust, sweep
 from tests.support.pull import Consumer
 
-BATCH = "/v1/events/batch"
 DETACH_A = "delete from journal where event_id = 'a'"
 FIRST_ID = UUID(int=0)
 PARK_MORE = """
@@ -26,28 +26,6 @@ PARK_MORE = """
     from (select * from deliveries order by order_no desc limit 1) d,
          (select n, gen_random_uuid() as id from generate_series(1, $1::integer) n) r
 """
-
-
-async def post(harness, *names, key="k"):
-    return [await harness.post_event(idempotency_key=name, relay_ordering_key=key) for name in names]
-
-
-async def claim(harness):
-    """Release and claim every delivery that has its turn, and return them by event ID."""
-    await OrderingStore(harness.database).release(batch=100)
-    await harness.sql("update endpoint_state set answered_at = now()")
-    claimed = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60)
-    return {each.event_id: each for each in claimed.deliveries}
-
-
-async def drain(harness):
-    """Acknowledge everything that can be sent, and return the event IDs of each round."""
-    rounds = []
-    while claimed := await claim(harness):
-        rounds.append(" ".join(sorted(claimed)))
-        for each in claimed.values():
-            await succeed(harness, each)
-    return rounds
 
 
 async def block(harness, **options):

@@ -4,7 +4,7 @@ import pytest
 
 from relay.store.queue.ordering import OrderingStore
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.ordering.test_ordering import drain, post
+from tests.services.ordering.ordered_events import drain, post
 
 SCHEDULE = "update deliveries set scheduled_for = now() + interval '1 hour' where id = $1"
 PASS_HOUR = """

@@ -9,7 +9,7 @@ import pytest
 from relay.store.queue.ordering import OrderChangeSteps, OrderingStore
 from relay.store.queue.wakeups import CHANNEL
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.ordering.test_ordering import BATCH, post
+from tests.services.ordering.ordered_events import BATCH, post
 
 DUE = "select tenant, count(*) from deliveries where due_at <= now() and order_key is not null group by tenant"
 

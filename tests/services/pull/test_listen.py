@@ -7,8 +7,8 @@ import pytest
 
 from relay.store.backup.restores import record_restore
 from tests.gateway.api.harness import DEADLINE, JSON
-from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.services.sources.test_source_tests import HANDLER, create, send_real, send_test
+from tests.services.customers.access import restrict, use_own_key
+from tests.services.sources.trial_events import HANDLER, create, send_real, send_test
 from tests.support.asgi import call
 from tests.support.pull import connected
 

@@ -8,7 +8,6 @@ from functools import partial
 
 import pytest
 
-from relay.domain.delivery.pull import expired_attempt
 from relay.services.pull.models import MAX_RESPONSE_BYTES
 from relay.store.queue.pull import PullQueue
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
@@ -16,7 +15,7 @@ from tests.support.asgi import call, served
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.installation import eventually
-from tests.support.pull import Consumer
+from tests.support.pull import Consumer, expire_leases
 from tests.support.raw_http import RawConnection
 from tests.support.volumes import simulated_volume
 
@@ -28,14 +27,6 @@ def any_disk(request, harness, tmp_path):
     """Run a test with attempt history, and without it. Call the result after the last post."""
     with simulated_volume(harness.database, tmp_path) as volume:
         yield partial(volume.leave, request.param)
-
-
-async def expire_leases(harness, *, record=True):
-    await harness.sql("update deliveries set lease_until = now() - interval '1 second' where lease_until is not null")
-    if record:
-        leased = await harness.api.state.deps.store(PullQueue).find_expired(batch=100)
-        policies = await harness.api.state.deps.destinations.retry_policies([each.endpoint_id for each in leased])
-        await harness.queue.record([expired_attempt(each, policies[each.endpoint_id][1]) for each in leased])
 
 
 async def start_waiting(harness, consumer, *headers):

@@ -1,6 +1,5 @@
 """A receipt's diagnosis is true in every state. The API and the dispatcher's queue bring about each one."""
 
-import asyncio
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -17,70 +16,15 @@ from relay.services.receipts.models import DeliveryShown
 from relay.services.receipts.views import list_delivery
 from relay.store.queue.acks import AckStore
 from relay.wording.durations import format_timestamp
-from tests.gateway.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
-from tests.services.failures.test_circuit_breaker import Outage
-from tests.services.pull.test_pull import expire_leases
-from tests.services.resending.test_recoveries import ordered_outage, recover, start_queueing
-from tests.services.resending.test_replays import replay
+from tests.gateway.api.harness import attempt_record, new_id
+from tests.services.failures.outage import Outage
+from tests.services.receipts.diagnosis import ERROR, Case
+from tests.services.resending.recoveries import ordered_outage, recover, start_queueing
+from tests.services.resending.replays import replay
 from tests.support.failing import exhaust, fail, gone, succeed, sweep
-from tests.support.pull import Consumer
+from tests.support.pull import Consumer, expire_leases
 
 ROOT = Path(__file__).parents[3]
-ERROR = "503 (server_error)"
-
-
-class Case:
-    """The endpoint `ledger` and its latest event."""
-
-    def __init__(self, harness):
-        self.harness = harness
-
-    async def start(self, *actions, **fields):
-        self.endpoint = await self.harness.create(name="ledger", **fields)
-        for action in actions:
-            await self.act(action)
-        return await self.post()
-
-    async def post(self, *event_type):
-        self.event = await self.harness.post_event(*event_type)
-        return self.event
-
-    async def call(self, method, path, body=None):
-        reply = await self.harness.send(method, path, body)
-        assert reply.status < 300, reply
-        return reply
-
-    async def act(self, action):
-        path = f"{ENDPOINTS}/{self.endpoint['id']}"
-        return await (self.call("DELETE", path) if action == "remove" else self.call("POST", f"{path}/{action}"))
-
-    async def edit(self, **fields):
-        await self.call("PATCH", f"{ENDPOINTS}/{self.endpoint['id']}", fields)
-
-    async def resend(self):
-        await self.call("POST", f"/v1/deliveries/{self.event['deliveries'][0]['id']}/redrive")
-
-    async def erase(self):
-        await self.call("DELETE", f"/v1/receipts/{self.event['receipt_id']}/payload")
-
-    async def fail(self, move=DeliveryTransition.RETRY, **fields):
-        await self.harness.attempt(move, OutcomeClass.RETRYABLE, status_code=503, reason=ERROR, **fields)
-
-    async def expire(self):
-        await self.edit(max_age_seconds=1)
-        async with asyncio.timeout(DEADLINE):
-            while not await self.harness.count("deliveries where status = 'dead'"):
-                await asyncio.sleep(0.05)
-                await sweep(self.harness)
-
-    async def expect(self, code, *facts, without=(), event=None):
-        """Check the diagnosis's code, and the facts that its text must and must not mention. Return the receipt."""
-        receipt = (await self.harness.get(f"/v1/receipts/{(event or self.event)['receipt_id']}")).json()
-        text = receipt["diagnosis"]["text"]
-        assert receipt["diagnosis"]["code"] == code, text
-        assert all(each in text for each in facts), text
-        assert not any(each in text for each in without), text
-        return receipt
 
 
 @pytest.fixture

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 from relay.services.receipts.excluded import MAX_LISTED
 from relay.store.journal.payload_memory import LARGE_BYTES
 from tests.gateway.api.harness import ENDPOINTS, JSON
-from tests.services.customers.test_customer_keys import use_own_key
-from tests.services.endpoints.test_portal_endpoints import sign_in
-from tests.services.resending.test_replays import replay
-from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source
+from tests.services.customers.access import use_own_key
+from tests.services.endpoints.editing import sign_in
+from tests.services.resending.replays import replay
+from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

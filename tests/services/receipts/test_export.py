@@ -12,7 +12,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.export.slots import MAX_PER_ORGANIZATION, MAX_PER_TENANT
 from relay.web.bodies import ABORT_RESPONSE
 from relay.web.downloads import INCOMPLETE
-from tests.services.customers.test_portal_rights import portal_headers
+from tests.services.customers.access import portal_headers
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization

@@ -6,8 +6,8 @@ from relay.domain.delivery.lifecycle import DeliveryState
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db.paging import WINDOWS
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.receipts.test_diagnosis import Case
-from tests.services.scheduling.test_cancel import SCHEDULE, act, path, replace
+from tests.services.receipts.diagnosis import Case
+from tests.services.scheduling.waiting import SCHEDULE, act, path, replace
 from tests.support.failing import exhaust, succeed
 
 

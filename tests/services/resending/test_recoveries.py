@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import os
 from contextlib import suppress
 from datetime import timedelta
 
@@ -12,67 +11,29 @@ import pytest
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.jobs.steps import StepFailed
-from relay.store.recoveries.steps import RecoverySteps, RecoveryTaskSteps
-from relay.store.recoveries.task import RecoveryLimits
 from tests.gateway.api.harness import ENDPOINTS, new_id
-from tests.services.failures.test_disabled_periods import act, disable
+from tests.services.failures.disabling import act
 from tests.services.failures.test_operational_events import subscribe
-from tests.services.ordering.test_ordering import claim as claim_ordered
-from tests.services.ordering.test_ordering import drain
-from tests.services.resending.test_replays import pending
+from tests.services.ordering.ordered_events import claim as claim_ordered
+from tests.services.ordering.ordered_events import drain
+from tests.services.resending.recoveries import (
+    PATH,
+    SINCE,
+    TINY,
+    finish,
+    ordered_outage,
+    outage,
+    recover,
+    start,
+    start_queueing,
+    state,
+    step,
+)
+from tests.services.resending.replays import pending
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
-from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
+from tests.support.failing import age_deliveries, exhaust, fail, gone, succeed, sweep
 from tests.support.installation import eventually
-
-PATH = "/v1/recoveries"
-SINCE = {"since": "2020-01-01"}
-SKIPPING = {"when_disabled": "skip", "disable_after_seconds": 60}
-TINY = RecoveryLimits(tenants=1, listed=3, page=2, poll_seconds=0, settle_seconds=0, max_failures=1)
-
-
-async def step(harness):
-    """Take one step of each kind, and return whether there was any."""
-    search = await RecoverySteps(harness.database, limits=TINY).take_step()
-    task = await RecoveryTaskSteps(harness.database, entropy=os.urandom, limits=TINY).take_step()
-    return bool(search or task)
-
-
-async def start(harness, query="", **fields):
-    reply = await harness.send("POST", PATH + query, SINCE | fields)
-    assert reply.status == 202, reply
-    return f"{PATH}/{reply.json()['id']}"
-
-
-async def finish(harness, path):
-    while await step(harness):
-        pass
-    assert (await harness.count("recovery_tasks"), await harness.count("replay_events")) == (0, 0)
-    return (await harness.get(path)).json()
-
-
-async def recover(harness, query="", **fields):
-    shown = await finish(harness, await start(harness, query, **fields))
-    assert (shown["status"], shown["progress"]) == ("done", 1)
-    return shown
-
-
-async def state(harness, endpoint):
-    return (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"]
-
-
-async def outage(harness, skipped=1, cause="failing", **options):
-    """Return a disabled endpoint, and its events: one dead letter, then those that it skipped."""
-    endpoint = await harness.create(**SKIPPING, **options)
-    return endpoint, [await disable(harness, endpoint, cause), *await harness.post_batch(skipped)]
-
-
-async def ordered_outage(harness):
-    endpoint = await harness.create(**SKIPPING, ordering="endpoint")
-    events = await harness.post_batch(4)
-    await fail(harness, *(await claim_ordered(harness)).values())
-    await fail_for(harness, 61)
-    return endpoint, events + await harness.post_batch(7)
 
 
 async def test_recovery_sends_exactly_what_the_outage_cost(harness):
@@ -202,13 +163,6 @@ async def test_dead_letter_goes_ahead_of_the_delivery_that_has_the_turn(harness)
         await outcome(harness, *(await claim_ordered(harness)).values())
     await recover(harness)
     assert await drain(harness) == [each["event_id"] for each in events]
-
-
-async def start_queueing(harness, endpoint):
-    path = await start(harness)
-    while not await pending(harness, endpoint):
-        assert await step(harness)
-    return path
 
 
 async def test_cancel_halfway_keeps_the_order(harness):

@@ -1,7 +1,7 @@
 """Replays keep journal order across pages, although receipt IDs are random within a batch."""
 
-from tests.services.ordering.test_ordering import claim
-from tests.services.resending.test_replays import start, steps
+from tests.services.ordering.ordered_events import claim
+from tests.services.resending.replays import start, steps
 from tests.support.failing import succeed
 
 

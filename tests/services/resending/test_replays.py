@@ -1,7 +1,6 @@
 """Test replays through the API. The tests take the dispatcher's steps themselves."""
 
 import asyncio
-import os
 
 import pytest
 
@@ -9,52 +8,15 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.journal.matching import MAX_BYTES
-from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, attempt_record, new_id
+from tests.services.resending.replays import SINCE, deliver, finish, pending, replay, start, steps
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, sweep
 
-SINCE = "2020-01-01"
-
 
 def queued(result):
     return sum(event.count for event in result.events)
-
-
-def steps(harness, **options):
-    return ReplaySteps(harness.database, entropy=os.urandom, **options)
-
-
-async def start(harness, endpoint, mode="missing", **fields):
-    reply = await harness.send(
-        "POST", f"{ENDPOINTS}/{endpoint['id']}/replays", {"since": SINCE, "mode": mode, **fields}
-    )
-    assert reply.status == 202, reply
-    return f"/v1/replays/{reply.json()['id']}"
-
-
-async def finish(harness):
-    while await steps(harness).take_step():
-        pass
-
-
-async def replay(harness, endpoint, mode="missing", **fields):
-    """Run a replay to its end and return its count."""
-    path = await start(harness, endpoint, mode, **fields)
-    await finish(harness)
-    shown = (await harness.get(path)).json()
-    assert (shown["status"], shown["progress"]) == ("done", 1)
-    return shown["count"]
-
-
-async def pending(harness, endpoint):
-    listed = await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?status=pending")
-    return {each["receipt_id"]: each["id"] for each in listed}
-
-
-async def deliver(harness):
-    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
 
 
 async def test_new_endpoint_gets_unrouted_closed_and_delivered_events(harness):

@@ -2,44 +2,22 @@
 
 import pytest
 
-from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.gateway.api.harness import ENDPOINTS, attempt_record
-from tests.services.ordering.test_ordering import claim, drain, post
-from tests.services.receipts.test_diagnosis import Case
-from tests.services.resending.test_recoveries import recover
-from tests.services.resending.test_replays import replay
+from tests.services.ordering.ordered_events import claim, drain, post
+from tests.services.receipts.diagnosis import Case
+from tests.services.resending.recoveries import recover
+from tests.services.resending.replays import replay
+from tests.services.scheduling.waiting import SCHEDULE, act, path, replace
 from tests.support.asgi import call
 from tests.support.failing import exhaust, succeed
 from tests.support.pull import Consumer
-
-SCHEDULE = """
-    update deliveries set scheduled_for = now() + interval '1 day', due_at = greatest(due_at, now() + interval '1 day')
-"""
 
 
 @pytest.fixture
 def case(harness):
     return Case(harness)
-
-
-def path(event):
-    return f"/v1/deliveries/{event['deliveries'][0]['id']}"
-
-
-async def act(harness, event, verb):
-    reply = await harness.send("POST", f"{path(event)}/{verb}")
-    assert reply.status == 202, reply
-    return reply.json()
-
-
-async def replace(harness, event, newer):
-    await harness.sql(
-        "select cancel_deliveries(array[$1::uuid], array[$2::uuid])",
-        event["deliveries"][0]["id"],
-        ids.parse(ids.RECEIPT, newer["receipt_id"]),
-    )
 
 
 def steps(receipt):

@@ -12,11 +12,11 @@ from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.resending.test_recoveries import SINCE, SKIPPING, finish, recover, start
-from tests.services.resending.test_recoveries import step as step_recovery
+from tests.services.resending.recoveries import SINCE, SKIPPING, finish, recover, start
+from tests.services.resending.recoveries import step as step_recovery
 from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
-from tests.services.sources.test_rejections import send
-from tests.services.sources.test_source_changes import authenticate, create_source
+from tests.services.sources.management import authenticate, create_source
+from tests.services.sources.rejections import send
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, gone, succeed
 from tests.support.latest_only import LatestOnly

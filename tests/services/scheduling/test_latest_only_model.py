@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.services.resending.test_recoveries import SINCE
+from tests.services.resending.recoveries import SINCE
 from tests.support.failing import exhaust, fail, succeed
 from tests.support.latest_only import LatestOnly
 

@@ -10,11 +10,11 @@ from relay.store.maintenance.retention import Retention
 from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.resending.test_recoveries import SINCE, SKIPPING, finish, recover, start
-from tests.services.resending.test_recoveries import step as step_recovery
+from tests.services.resending.recoveries import SINCE, SKIPPING, finish, recover, start
+from tests.services.resending.recoveries import step as step_recovery
 from tests.services.scheduling.test_latest_only_dead_letters import die, post_dead, upgrade
-from tests.services.sources.test_rejections import fix, mistyped, retry, send
-from tests.services.sources.test_source_changes import authenticate, patch
+from tests.services.sources.management import authenticate, patch
+from tests.services.sources.rejections import fix, mistyped, retry, send
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, gone
 from tests.support.latest_only import LatestOnly

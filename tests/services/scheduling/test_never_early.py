@@ -6,10 +6,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS, JSON
-from tests.services.ordering.test_ordering import BATCH, claim, drain
+from tests.services.ordering.ordered_events import BATCH, claim, drain
 from tests.services.ordering.test_ordering_schedules import PASS_HOUR
-from tests.services.resending.test_recoveries import SKIPPING, recover
-from tests.services.resending.test_replays import replay
+from tests.services.resending.recoveries import SKIPPING, recover
+from tests.services.resending.replays import replay
 from tests.store.history.test_signals import VOID
 from tests.support.asgi import call
 from tests.support.failing import exhaust, fail, fail_for

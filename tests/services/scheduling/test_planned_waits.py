@@ -9,7 +9,8 @@ from relay.dispatcher.pipeline.scanner import Scanner
 from relay.domain.telemetry.events import DeliveriesAcked
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.wording.durations import format_timestamp
-from tests.services.receipts.test_diagnosis import ENDPOINTS, Case
+from tests.gateway.api.harness import ENDPOINTS
+from tests.services.receipts.diagnosis import Case
 from tests.store import bulk
 from tests.store.harness import new_id
 from tests.support.failing import gone, sweep

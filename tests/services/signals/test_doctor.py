@@ -2,32 +2,17 @@
 
 import asyncio
 import re
-from contextlib import asynccontextmanager
 from datetime import timedelta
 
 import httpx
 import pytest
 
 from relay.admin.doctor import api
-from relay.admin.doctor.remote import diagnose_through_api
 from relay.admin.doctor.traffic import diagnose_traffic
+from tests.services.signals.doctor import doctor, levels
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust
 from tests.support.notices import pass_time
-
-
-async def doctor(transport, key, *, tenant=None, endpoint=None, within=60.0):
-    @asynccontextmanager
-    async def opening():
-        headers = {} if key is None else {"authorization": f"Bearer {key}"}
-        async with httpx.AsyncClient(transport=transport, base_url="http://127.0.0.1", headers=headers) as http:
-            yield api.ApiReader(http, tenant, within)
-
-    return await diagnose_through_api(opening(), endpoint)
-
-
-def levels(findings):
-    return {each.check: each.level for each in findings}
 
 
 def text_of(findings, check):

@@ -10,7 +10,7 @@ from relay.admin.doctor.entries import arrange
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.traffic import diagnose_traffic
 from relay.settings import read
-from tests.services.signals.test_doctor import doctor, levels
+from tests.services.signals.doctor import doctor, levels
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust, fail, gone, succeed
 from tests.support.installation import LOOPBACK, free_port

@@ -1,33 +1,29 @@
 """An endpoint with a source gets only that source's events, and only an admin directs a vendor's signature."""
 
 import json
-from urllib.parse import urlsplit
 
 import pytest
 
 from relay.admin.doctor.sources import diagnose_secret_copies
-from relay.domain import ids
 from relay.domain.endpoints.implied_links import IGNORED_METADATA, SECRET_SOURCE
 from relay.store.endpoints.older_links import check_endpoints
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
-from tests.released.database.vendors import sign
-from tests.services.customers.test_customer_keys import use_own_key
-from tests.services.endpoints.test_portal_endpoints import change, destination, sign_in
-from tests.services.failures.test_disabled_periods import act
-from tests.services.resending.test_recoveries import SKIPPING, recover
-from tests.services.resending.test_replays import pending, replay
-from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
-from tests.services.sources.test_vendor_sources import rotate
+from tests.services.customers.access import use_own_key
+from tests.services.endpoints.editing import change, destination, sign_in
+from tests.services.failures.disabling import act
+from tests.services.resending.recoveries import SKIPPING, recover
+from tests.services.resending.replays import pending, replay
+from tests.services.sources.links import OTHER_URL, SECRET, edit_as_0_4_0, link, post
+from tests.services.sources.management import SOURCES, authenticate, create_source, error_summary, patch
+from tests.services.sources.vendor_sources import rotate
 from tests.support.asgi import call
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import gone
 from tests.support.pull import Consumer
 
-OTHER_URL = "https://other.example.com/hook"
 UNLINKED = "source = null, sign_as_vendor = false, filter = null, metadata = metadata - 'relay.added'"
 GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOURCE: "code"}, "signature": "github"}
-SECRET = "the-vendors-own-long-secret-value"
 
 
 @pytest.fixture
@@ -40,29 +36,6 @@ async def sources(harness):
 async def code(harness):
     await authenticate(harness)
     return await create_source(harness, "code", provider="github", secret=SECRET, forward_to=URL)
-
-
-async def post(harness, source, *headers, github_secret=None):
-    """Send a vendor's event, and return its receipt's ID."""
-    body = json.dumps({"type": "paid", "n": await harness.count("receipts")}).encode()
-    if github_secret:
-        headers += (("x-github-event", "push"), ("x-hub-signature-256", f"sha256={sign(github_secret, body)}"))
-    assert (
-        await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON, *headers], body=body)
-    ).status == 200
-    ((receipt,),) = await harness.sql("select receipt_id from journal where payload = $1", body)
-    return ids.write(ids.RECEIPT, receipt)
-
-
-async def link(harness, endpoint):
-    """Return the endpoint's source, its `sign_as_vendor` and its secret."""
-    shown = (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
-    return shown["source"], shown["sign_as_vendor"], (await destination(harness, endpoint)).secret.expose()
-
-
-async def edit_as_0_4_0(harness, assignments):
-    """Leave the rows as an upgrade finds them after an edit by 0.4.0."""
-    await harness.sql(f"update endpoints set {assignments}, is_link_checked = false")  # noqa: S608 - the tests' own text
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,8 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
 from tests.extras.notices.test_problem_notices import team
 from tests.gateway.api.harness import attempt_record, new_id
-from tests.services.resending.test_recoveries import recover
-from tests.services.sources.test_source_tests import create, send_real, send_test
+from tests.services.resending.recoveries import recover
+from tests.services.sources.trial_events import create, send_real, send_test
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, exhaust, fail_script, script_failure, succeed

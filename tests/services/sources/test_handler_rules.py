@@ -4,9 +4,9 @@ import pytest
 
 from tests.domain.endpoints.test_handlers import DEFAULTS, INHERITED, RETRY, RULES
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.customers.test_customer_keys import restrict, use_own_key
+from tests.services.customers.access import restrict, use_own_key
 from tests.services.endpoints.test_chat_endpoints import TELEGRAM
-from tests.services.sources.test_source_changes import authenticate
+from tests.services.sources.management import authenticate
 from tests.services.sources.test_vendor_retries import send
 from tests.support.harness_vendor import create_vendor
 

@@ -4,12 +4,12 @@ import pytest
 
 from relay.services.sources.forwarding import FORMER_HANDLER
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL
-from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.services.endpoints.test_portal_endpoints import destination
-from tests.services.resending.test_replays import pending, replay
-from tests.services.sources.test_endpoint_sources import SECRET, link, post
-from tests.services.sources.test_source_changes import EVENTS, SOURCES, authenticate, create_source, patch
-from tests.services.sources.test_vendor_sources import rotate
+from tests.services.customers.access import restrict, use_own_key
+from tests.services.endpoints.editing import destination
+from tests.services.resending.replays import pending, replay
+from tests.services.sources.links import SECRET, link, post
+from tests.services.sources.management import EVENTS, SOURCES, authenticate, create_source, patch
+from tests.services.sources.vendor_sources import rotate
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

@@ -19,16 +19,16 @@ from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
 from relay.store.sources.rejections import START, RejectionStore
 from tests.gateway.api.harness import DEADLINE
-from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source, patch
-from tests.services.sources.test_vendor_sources import get, rotate, sql
+from tests.services.sources.management import SOURCES, authenticate, create_source, patch
+from tests.services.sources.rejections import NO_RESULTS, fix, mistyped, retry, send, shown_once
+from tests.services.sources.vendor_sources import get, rotate, sql
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.installation import eventually
 from tests.support.latest_only import LatestOnly
-from tests.support.vendor_requests import SAMPLE_TYPES, signed_request, source_fields, vendor_secret
+from tests.support.vendor_requests import SAMPLE_TYPES, source_fields, vendor_secret
 
 TENANT = "/v1/tenants/acct_default"
-NO_RESULTS = {"accepted": 0, "duplicates": 0, "handshakes": 0, "rejected": 0}
 
 
 @pytest.fixture
@@ -37,30 +37,8 @@ async def harness(harness):
     return harness
 
 
-async def mistyped(harness, provider="github", **fields):
-    wrong = {"secret": vendor_secret(provider, "wrong")}
-    return await create_source(harness, provider, **source_fields(provider) | wrong | fields)
-
-
-async def fix(harness, source):
-    await patch(harness, source, secret=vendor_secret(source["provider"]))
-
-
-async def send(harness, source, body=None, query="", **options):
-    request = signed_request(source["provider"], source["ingest_url"] + query, body, **options)
-    path = request.url[request.url.index("/in/") :]
-    return (await call(harness.app, "POST", path, headers=request.headers.items(), body=request.body)).status
-
-
 async def listed(harness, source):
     return (await harness.get(f"{SOURCES}/{source['id']}/rejections")).json()
-
-
-async def retry(harness, source):
-    """Retry, and return the counts that are not zero."""
-    reply = await harness.send("POST", f"{SOURCES}/{source['id']}/rejections/retry")
-    assert reply.status == 200, reply
-    return {name: count for name in NO_RESULTS if (count := reply.json()[name])}
 
 
 async def payloads(harness):
@@ -72,13 +50,6 @@ async def stored(harness):
     count = await sql(harness, "select count(*) from rejections")
     assert await sql(harness, "select count(*) from secrets where created_at = 'infinity'") == count
     return count
-
-
-async def shown_once(harness, source, field):
-    async def shown():
-        return (await get(harness, source))[field]
-
-    return await eventually(shown, DEADLINE, field)
 
 
 @pytest.mark.parametrize("provider", sorted(SAMPLE_TYPES.keys() - {"token"}))

@@ -11,12 +11,12 @@ from relay.domain.endpoints.source_link import INHERITED_SCHEME
 from relay.domain.vendors.signing import CannotSign
 from relay.transports.http.request import prepare
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.services.endpoints.test_portal_endpoints import change, destination, sign_in
-from tests.services.resending.test_replays import pending, replay
-from tests.services.sources.test_endpoint_sources import OTHER_URL, SECRET, edit_as_0_4_0, link, post
-from tests.services.sources.test_source_changes import SOURCES, create_source, patch
-from tests.services.sources.test_vendor_sources import rotate
+from tests.services.customers.access import restrict, use_own_key
+from tests.services.endpoints.editing import change, destination, sign_in
+from tests.services.resending.replays import pending, replay
+from tests.services.sources.links import OTHER_URL, SECRET, edit_as_0_4_0, link, post
+from tests.services.sources.management import SOURCES, create_source, patch
+from tests.services.sources.vendor_sources import rotate
 from tests.transports.samples import CLAIMED, ENTROPY
 
 OWN = "the-customers-own-long-secret-value"

@@ -9,54 +9,23 @@ import pytest
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Proof
-from tests.gateway.api.harness import JSON, Harness
+from tests.gateway.api.harness import Harness
 from tests.gateway.api.matrix import diagonal
-from tests.support.asgi import Reply, call
-from tests.support.credentials import bearer, signature_headers
+from tests.services.sources.management import (
+    KEYS,
+    OTHER,
+    SOURCES,
+    SUBJECT,
+    authenticate,
+    create_source,
+    error_summary,
+    patch,
+    post,
+    try_patch,
+)
+from tests.support.credentials import bearer
 
-SOURCES, KEYS, EVENTS = "/v1/sources", "/v1/keys", "/v1/events"
-OTHER = "acct_other"
-SUBJECT = "billing.example.com"
 AUTH_COMBINATIONS = [some for n in range(1, 4) for some in combinations([str(method) for method in Proof], n)]
-
-
-async def authenticate(harness: Harness) -> None:
-    """Authenticate all later requests with an operator key."""
-    harness.default_headers[:] = [bearer((await harness.credentials.key("operator")).secret)]
-
-
-async def create_source(harness: Harness, name: str = "billing", **fields: object) -> Any:
-    reply = await harness.send("POST", SOURCES, {"name": name, **fields})
-    assert reply.status == 201, reply
-    return reply.json()
-
-
-async def try_patch(harness: Harness, source: Any, **fields: object) -> Reply:
-    return await harness.send("PATCH", f"{SOURCES}/{source['id']}", fields)
-
-
-async def patch(harness: Harness, source: Any, **fields: object) -> Any:
-    reply = await try_patch(harness, source, **fields)
-    assert reply.status == 200, reply
-    return reply.json()
-
-
-def error_summary(reply: Reply) -> tuple[int, str, list[str]]:
-    return reply.status, reply.code, [each["pointer"] for each in reply.json().get("errors", [])]
-
-
-counter = iter(range(1_000_000))
-
-
-async def post(harness: Harness, *, by: str | None = None, signed_by: str | None = None) -> int:
-    """Post an event with a bearer token, a signature or both, and return the status."""
-    body = b'{"type":"a","n":%d}' % next(counter)
-    headers = [JSON]
-    if by is not None:
-        headers.append(bearer(by))
-    if signed_by is not None:
-        headers += signature_headers("billing", signed_by, body)
-    return (await call(harness.app, "POST", EVENTS, headers=headers, body=body)).status
 
 
 async def source_row(harness: Harness) -> Any:

@@ -5,7 +5,7 @@ import pytest
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import CredentialCache
 from tests.gateway.api.harness import JSON, Harness
-from tests.services.sources.test_source_changes import EVENTS, KEYS, authenticate, create_source, patch, try_patch
+from tests.services.sources.management import EVENTS, KEYS, authenticate, create_source, patch, try_patch
 from tests.support.asgi import call
 from tests.support.credentials import bearer, signature_headers
 

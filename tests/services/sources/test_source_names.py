@@ -3,7 +3,7 @@
 import pytest
 
 from tests.gateway.api.harness import JSON
-from tests.services.sources.test_source_changes import EVENTS, KEYS, SOURCES, authenticate, create_source, error_summary
+from tests.services.sources.management import EVENTS, KEYS, SOURCES, authenticate, create_source, error_summary
 from tests.support.asgi import call
 from tests.support.credentials import bearer, signature_headers
 

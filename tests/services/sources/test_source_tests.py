@@ -1,37 +1,14 @@
 """A source's test event reaches only its own endpoints, and leaves its real events alone."""
 
 import json
-from urllib.parse import urlsplit
 
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.support.asgi import call
+from tests.services.customers.access import restrict, use_own_key
+from tests.services.sources.trial_events import HANDLER, create, send_real, send_test
 from tests.support.pull import Consumer
-from tests.support.vendor_requests import signed_request, source_fields
-
-HANDLER = "https://example.com/hook"
-
-
-async def create(harness, provider="stripe", name="shop", **fields):
-    reply = await harness.send("POST", "/v1/sources", {"name": name, **source_fields(provider), **fields})
-    assert reply.status == 201, reply
-    return reply.json()
-
-
-async def send_test(harness, source, **fields):
-    reply = await harness.send("POST", f"/v1/sources/{source['id']}/test", fields)
-    assert reply.status == 202, reply
-    return reply.json()
-
-
-async def send_real(harness, source, **options):
-    request = signed_request(source["provider"], source["ingest_url"], **options)
-    path, headers = urlsplit(request.url).path, list(request.headers.items())
-    assert (await call(harness.app, "POST", path, headers=headers, body=request.body)).status == 200
-    return request
 
 
 async def test_only_the_sources_endpoints_that_accept_the_event_get_it(harness, organization):

@@ -3,11 +3,10 @@
 import pytest
 
 from tests.services.endpoints.test_chat_endpoints import TELEGRAM
-from tests.services.failures.test_circuit_breaker import REFUSED, Outage
-from tests.services.pull.test_pull import expire_leases
+from tests.services.failures.outage import REFUSED, Outage
 from tests.support.credentials import bearer
 from tests.support.harness_vendor import create_vendor
-from tests.support.pull import Consumer
+from tests.support.pull import Consumer, expire_leases
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.auth.credentials import PresentedCredentials
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, LastEvent, LastRejection
-from tests.services.sources.test_source_changes import (
+from tests.services.sources.management import (
     SOURCES,
     authenticate,
     create_source,
@@ -17,6 +17,7 @@ from tests.services.sources.test_source_changes import (
     post,
     try_patch,
 )
+from tests.services.sources.vendor_sources import cache, get, loaded, rotate, secrets, sql, token
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 
@@ -29,37 +30,6 @@ AFTER_OVERLAP = 10**8
 async def harness(harness):
     await authenticate(harness)
     return harness
-
-
-def token(source):
-    return source["ingest_url"].rpartition("/in/")[2]
-
-
-def cache(harness):
-    return harness.api.state.deps.authenticator.credential_cache
-
-
-async def loaded(harness, source, seconds=0):
-    now = harness.api.state.deps.runtime.monotonic() + seconds
-    return (await cache(harness).latest()).vendor_source(token(source), now)
-
-
-async def secrets(harness, source, seconds=0):
-    now = harness.api.state.deps.runtime.monotonic() + seconds
-    return [each.expose() for each in (await loaded(harness, source, seconds)).secrets(now)]
-
-
-async def get(harness, source):
-    return (await harness.send("GET", f"{SOURCES}/{source['id']}")).json()
-
-
-async def rotate(harness, source, **body):
-    return await harness.send("POST", f"{SOURCES}/{source['id']}/rotate", body)
-
-
-async def sql(harness, text, *arguments):
-    async with harness.database.connection() as connection:
-        return await connection.fetchval(text, *arguments)
 
 
 async def test_source_is_created_shown_and_removed(harness):

@@ -5,8 +5,8 @@ import re
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.sources.test_endpoint_sources import SECRET, post
-from tests.services.sources.test_source_changes import SOURCES, authenticate, create_source
+from tests.services.sources.links import SECRET, post
+from tests.services.sources.management import SOURCES, authenticate, create_source
 
 
 @pytest.fixture

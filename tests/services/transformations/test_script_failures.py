@@ -5,7 +5,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from tests.gateway.api.harness import ENDPOINTS, attempt_record, new_id
-from tests.services.failures.test_circuit_breaker import Outage
+from tests.services.failures.outage import Outage
 from tests.support.claiming import claim_due
 from tests.support.failing import age_deliveries, exhaust, fail_for, fail_script, script_failure, stay_silent
 

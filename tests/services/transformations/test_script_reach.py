@@ -5,8 +5,8 @@ from ipaddress import ip_network
 
 from relay.domain import ids
 from relay.domain.egress.policy import EgressPolicy
-from tests.services.customers.test_customer_keys import restrict, use_own_key
-from tests.services.endpoints.test_portal_endpoints import change, sign_in
+from tests.services.customers.access import restrict, use_own_key
+from tests.services.endpoints.editing import change, sign_in
 from tests.services.transformations.test_transformations import SAMPLE, allow_scripts, pointers, preview
 from tests.support.scripts import handler
 

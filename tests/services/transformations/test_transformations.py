@@ -13,8 +13,8 @@ from relay.services.endpoints.transformations.models import TransformationGiven
 from relay.services.endpoints.transformations.service import try_on_recent_events
 from relay.web.auth.caller import ANONYMOUS
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.customers.test_customer_keys import ELSEWHERE, use_own_key
-from tests.services.endpoints.test_portal_endpoints import change, destination, sign_in
+from tests.services.customers.access import ELSEWHERE, use_own_key
+from tests.services.endpoints.editing import change, destination, sign_in
 
 CODE = "function handler(w) { w.payload = [w.payload, w.env.key]; console.log(w.url); return w }"
 SCRIPT = {"code": CODE, "variables": {"key": "private-value"}}

@@ -3,7 +3,7 @@
 from relay.wording.examples import OTHER_VERSION
 from tests.cli.commands.resources.test_update_all import ALL, acme, operator
 from tests.services.endpoints.test_default_channels import GITHUB, HANDLERS
-from tests.services.endpoints.test_payload_slips import NEW, OLD
+from tests.services.endpoints.versioned_events import NEW, OLD
 from tests.services.preview.support import LARGE
 from tests.system.test_replace_your_sender import until
 

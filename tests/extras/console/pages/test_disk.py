@@ -19,8 +19,8 @@ from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.recoveries.steps import RecoveryTaskSteps
 from relay.store.recoveries.task import RecoveryLimits
 from relay.store.replays.steps import ReplaySteps
-from tests.services.resending.test_recoveries import finish, start
-from tests.services.resending.test_replays import pending
+from tests.services.resending.recoveries import finish, start
+from tests.services.resending.replays import pending
 from tests.support.credentials import TENANT, bearer
 from tests.support.failing import exhaust, fail, gone, succeed, sweep
 from tests.support.volumes import simulated_volume

@@ -11,7 +11,7 @@ import pytest
 from relay.extras.ui.transformations import TEMPLATES
 from relay.transports.registry import DRIVERS
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
-from tests.services.endpoints.test_declared_transports import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
+from tests.services.endpoints.queue_endpoints import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
 from tests.services.endpoints.test_endpoints import destination
 from tests.support.certificates import ClientCA
 from tests.support.servers.pubsub import key_file, key_fragment

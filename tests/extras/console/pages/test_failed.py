@@ -7,8 +7,8 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.wording.stages import is_failed
 from tests.extras.console.pages.test_endpoint_forms import form_fields
 from tests.extras.console.pages.test_events import labels, listed
-from tests.services.receipts.test_diagnosis import Case
-from tests.services.resending.test_replays import replay
+from tests.services.receipts.diagnosis import Case
+from tests.services.resending.replays import replay
 
 STEPS = {
     "claim": lambda case: case.harness.claim(),

@@ -10,7 +10,7 @@ from relay.extras.console.pages.vendors.routes import ENDPOINTS_IN_LIST
 from relay.services.endpoints.source_links.fan_out import MAX_EXAMINED
 from tests.extras.console.harness import values_of
 from tests.gateway.api.harness import JSON
-from tests.services.endpoints.test_portal_endpoints import destination
+from tests.services.endpoints.editing import destination
 from tests.store import bulk
 from tests.support.asgi import call
 

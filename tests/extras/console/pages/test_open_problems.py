@@ -14,9 +14,9 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.summary import ProblemReader
 from tests.extras.notices.test_problem_notices import Team
 from tests.services.catalog.test_failing_producers import require_numbers, violate
-from tests.services.signals.test_doctor import doctor, levels
-from tests.services.sources.test_rejections import fix, mistyped, retry, send, shown_once
-from tests.services.sources.test_source_changes import create_source
+from tests.services.signals.doctor import doctor, levels
+from tests.services.sources.management import create_source
+from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust, gone

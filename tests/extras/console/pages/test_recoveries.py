@@ -8,8 +8,8 @@ import pytest
 
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
 from tests.extras.console.pages.test_endpoint_forms import form_fields
-from tests.services.resending.test_recoveries import outage, step
-from tests.services.resending.test_replays import finish
+from tests.services.resending.recoveries import outage, step
+from tests.services.resending.replays import finish
 
 PATH = "/console/recoveries"
 

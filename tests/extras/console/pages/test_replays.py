@@ -1,7 +1,7 @@
 """Test the pages for filters and replays."""
 
 from tests.extras.console.pages.test_endpoint_forms import form_fields
-from tests.services.resending.test_replays import finish
+from tests.services.resending.replays import finish
 
 
 async def test_filter_is_tried_and_then_saved(harness, browser):

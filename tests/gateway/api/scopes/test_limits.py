@@ -4,7 +4,7 @@ import pytest
 
 from relay.services.credentials.tenant_models import TenantChange
 from tests.gateway.api.scopes.applications import SESSIONS
-from tests.services.resending.test_recoveries import outage, recover, state, step
+from tests.services.resending.recoveries import outage, recover, state, step
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 from relay.store.dead_letters.jobs import BulkSteps
 from tests.gateway.api.scopes.applications import SESSIONS
-from tests.services.resending.test_recoveries import step
+from tests.services.resending.recoveries import step
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

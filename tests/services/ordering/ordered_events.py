@@ -1,0 +1,30 @@
+"""Post events with ordering keys, and take the dispatcher's steps to deliver them."""
+
+from relay.store.queue.ordering import OrderingStore
+from tests.gateway.api.harness import new_id
+from tests.support.claiming import claim_due
+from tests.support.failing import succeed
+
+BATCH = "/v1/events/batch"
+
+
+async def post(harness, *names, key="k"):
+    return [await harness.post_event(idempotency_key=name, relay_ordering_key=key) for name in names]
+
+
+async def claim(harness):
+    """Release and claim every delivery that has its turn, and return them by event ID."""
+    await OrderingStore(harness.database).release(batch=100)
+    await harness.sql("update endpoint_state set answered_at = now()")
+    claimed = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60)
+    return {each.event_id: each for each in claimed.deliveries}
+
+
+async def drain(harness):
+    """Acknowledge everything that can be sent, and return the event IDs of each round."""
+    rounds = []
+    while claimed := await claim(harness):
+        rounds.append(" ".join(sorted(claimed)))
+        for each in claimed.values():
+            await succeed(harness, each)
+    return rounds
