@@ -17,7 +17,7 @@ from relay.store.sources.rejections import RejectionStore
 from tests.store.encryption.test_reencryption import OLD_VAULT, reencrypt
 from tests.store.erasure.test_payloads import ADA, about
 from tests.store.harness import TENANT, Harness, attempt, idempotency_key, new_id
-from tests.store.maintenance.test_retention import run_retention
+from tests.store.maintenance.retention import run_retention
 from tests.store.search.support import build_index
 from tests.store.table_policies import changed_tables, declared
 from tests.store.verification import redrive

@@ -15,7 +15,7 @@ from relay_client import Relay
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import all_blocks
 from tests.support.installation import START_SECONDS
-from tests.system.test_replace_your_sender import environment, until
+from tests.system.guide_environment import environment, until
 
 __all__ = ["environment"]
 

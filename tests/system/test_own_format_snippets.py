@@ -13,7 +13,7 @@ from tests.cli.conftest import Shell
 from tests.support import tools
 from tests.support.installation import START_SECONDS
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
-from tests.system.test_replace_your_sender import environment, until
+from tests.system.guide_environment import environment, until
 
 __all__ = ["environment"]
 

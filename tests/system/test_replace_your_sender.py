@@ -3,7 +3,6 @@
 import base64
 import hmac
 import json
-import os
 import subprocess
 import sys
 import threading
@@ -18,7 +17,11 @@ import pytest
 
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import block
-from tests.support.installation import RELAY, START_SECONDS, eventually
+from tests.support.installation import START_SECONDS
+from tests.system.guide_environment import environment, until
+
+__all__ = ["environment"]
+
 
 pytestmark = pytest.mark.requires_tool("curl")
 
@@ -113,23 +116,6 @@ class Acme(ThreadingHTTPServer):
         rows = (sample | {"customer": name, "url": self.url(name), "secret": text} for name, text in secrets.items())
         (self.directory / "endpoints.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
         self.run(block(GUIDE, "import httpx").text, sys.executable)
-
-
-@pytest.fixture
-def environment(installation):
-    url = installation.up().url
-    key = Shell(RELAY_URL=url).run_json("keys", "create", "ops", "--scope", "operator")["secret"]
-    operator = Shell(RELAY_URL=url, RELAY_API_KEY=key)
-    operator.run_json("admin", "tenants", "create", "Acme", "--id", "acct_acme", "--kind", "organization")
-    key = operator.run_json("keys", "create", "backend", "--scope", "admin", "--tenant", "acct_acme")["secret"]
-    return {"PATH": f"{RELAY.parent}:{os.environ['PATH']}", "RELAY_URL": url, "RELAY_API_KEY": key}
-
-
-async def until(condition, description):
-    async def check():
-        return condition()
-
-    await eventually(check, 3 * START_SECONDS, description)
 
 
 @pytest.mark.parametrize("count", [4, pytest.param(100, marks=pytest.mark.slow)])

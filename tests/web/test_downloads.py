@@ -6,7 +6,7 @@ import pytest
 
 from relay.store.db.errors import StoreUnavailable
 from relay.web.downloads import INCOMPLETE, Download, DownloadResponse
-from tests.web.server.test_server import GET, TIMEOUT_SECONDS, host_and_port, served
+from tests.web.server.serving import GET, TIMEOUT_SECONDS, host_and_port, served
 
 
 async def failing_download(scope, receive, send):

@@ -10,7 +10,7 @@ from relay.store.journal.payload_memory import LARGE_BYTES, PayloadMemory, Reser
 from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode
 from tests.support.raw_http import request
-from tests.web.server.test_server import host_and_port, served
+from tests.web.server.serving import host_and_port, served
 
 LIMIT = 4 * LARGE_BYTES
 

@@ -10,7 +10,7 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 
 from relay.wording.disk import HISTORY_OMITTED
-from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import Call, ScriptedResponse, scripted
 from tests.support.installation import Service

@@ -13,7 +13,7 @@ from rich.text import Text
 from relay.cli.output.tables import key_values, table
 from relay.settings import read
 from relay.settings.loader import effective_settings
-from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import Service
 

@@ -15,7 +15,7 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.subjects import Affected, WatchedEndpoint
 from relay.extras.notices.wording.lists import write_list
 from relay.extras.notices.wording.reader import Reader
-from tests.cli.commands.resources.test_update_all import Organization, acme, operator  # noqa: F401 - fixtures
+from tests.cli.commands.resources.organization import Organization, acme, operator  # noqa: F401 - fixtures
 from tests.support.installation import RELAY, START_SECONDS
 
 # ruff: noqa: F811 - the fixtures are arguments

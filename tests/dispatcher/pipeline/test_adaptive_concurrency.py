@@ -8,7 +8,7 @@ import pytest
 
 from relay.dispatcher.pipeline import endpoint_queues
 from relay.domain.telemetry.events import InFlightChanged
-from tests.dispatcher.pipeline.test_fairness import DEADLINE, HANGING, MANY, closed, dispatching, failed, until_closed
+from tests.dispatcher.pipeline.running import DEADLINE, HANGING, MANY, closed, dispatching, failed, until_closed
 from tests.support.dispatching import RETRY
 from tests.support.runtime import real_runtime
 from tests.support.servers.manual_receiver import ManualReceiver

@@ -14,7 +14,7 @@ from relay.domain.endpoints.config import Ordering
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
 from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK, WakeupSender
-from tests.dispatcher.pipeline.test_fairness import until_closed
+from tests.dispatcher.pipeline.running import until_closed
 from tests.support.dispatching import DEADLINE, TUNING
 from tests.support.servers.manual_receiver import ManualReceiver
 

@@ -8,80 +8,32 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections import Counter
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from dataclasses import replace
-from typing import Any
 from uuid import UUID
 
 import pytest
 
-from relay.dispatcher import ClaimConfig
 from relay.dispatcher.broker.consumer import ConsumerTuning
 from relay.dispatcher.pipeline.endpoint_queues import INITIAL_WINDOW, SILENT_SECONDS
-from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
 from relay.services.receipts.views import waiting_for
+from tests.dispatcher.pipeline.running import DEADLINE, HANGING, LEASE_SECONDS, MANY, dispatching, failed, until_closed
 from tests.store import bulk
-from tests.support.dispatching import LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
+from tests.support.dispatching import RETRY, TUNING, DispatchHarness
 from tests.support.installation import eventually
 from tests.support.servers.manual_receiver import ManualReceiver
-from tests.support.servers.memory_broker import MemoryBroker, MemoryStream
+from tests.support.servers.memory_broker import MemoryStream
 from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
-DEADLINE = 30.0
-HANGING_SECONDS = 600.0
-HANGING: dict[str, Any] = {
-    "limits": replace(LONG_TIMEOUTS, silence_seconds=HANGING_SECONDS),
-    "timeout_seconds": HANGING_SECONDS,
-}
-"""Timeouts that keep a request hanging for the whole test, even on a slow machine. A finished send would free its slot,
-and after a process stall it would also reset its endpoint to the initial window.
-"""
-
 SLOTS = 16
-LEASE_SECONDS = HANGING_SECONDS + 60.0
 FEW = replace(TUNING, claim=replace(TUNING.claim, lease_seconds=LEASE_SECONDS), concurrency=SLOTS, drain_seconds=0.2)
 QUIET, LARGE = "acct_quiet", b'"%b"' % (b"x" * 60_000)
 EIGHT_PAYLOADS = replace(FEW, max_payload_bytes=len(LARGE), payload_budget_bytes=8 * len(LARGE))
-MANY = replace(
-    TUNING,
-    claim=ClaimConfig(batch=300, lease_seconds=LEASE_SECONDS, poll_seconds=0.5),
-    concurrency=512,
-    drain_seconds=0.2,
-)
 
 
 @pytest.fixture(params=slow_after(1, ["polling", "broker"]))
 def stream(request: pytest.FixtureRequest) -> MemoryStream | None:
     return None if request.param == "polling" else MemoryStream()
-
-
-@asynccontextmanager
-async def dispatching(
-    harness: DispatchHarness, stream: MemoryStream | None, *arguments: Any, **kwargs: Any
-) -> AsyncIterator[None]:
-    """Run a dispatcher for the duration of the block, with a broker if `stream` is given."""
-    broker = None if stream is None else MemoryBroker(stream, consumer="one", emit=harness.recorder)
-    async with harness.dispatching(*arguments, broker=broker, **kwargs):
-        if stream is not None:
-            await stream.wait_for_consumers()
-        yield
-        assert [event.active for event in harness.emitted(BrokerModeChanged)] == ([] if stream is None else [True])
-
-
-def closed(harness: DispatchHarness) -> int:
-    return sum(each.count for each in harness.emitted(ReceiptsClosed))
-
-
-async def until_closed(harness: DispatchHarness, number: int) -> None:
-    await harness.until(lambda: closed(harness) >= number, DEADLINE)
-
-
-def failed(harness: DispatchHarness) -> int:
-    attempts = [attempt for event in harness.emitted(AttemptsRecorded) for attempt in event.attempts]
-    return sum(attempt.outcome_class is not OutcomeClass.SUCCESS for attempt in attempts)
 
 
 async def enqueue(harness: DispatchHarness, number: int, *endpoints: UUID) -> None:

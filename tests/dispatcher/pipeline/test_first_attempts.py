@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.endpoints.config import BreakerHolds
 from relay.domain.telemetry.events import InFlightChanged
-from tests.dispatcher.pipeline.test_fairness import DEADLINE, MANY, dispatching
+from tests.dispatcher.pipeline.running import DEADLINE, MANY, dispatching
 from tests.support.servers.manual_receiver import ManualReceiver
 from tests.support.servers.memory_broker import MemoryStream
 from tests.support.variants import slow_after

@@ -13,7 +13,7 @@ from relay.domain.auth.vendor_sources import NotKept
 from relay.extras.config_files.services import writing
 from relay.store.db.errors import StoreBusy
 from relay.store.queue.acks import AckStore
-from tests.extras.config_files.test_config import SECRET, URL, export
+from tests.extras.config_files.applying import SECRET, URL, export
 from tests.extras.config_files.test_config_sources import create_all, listed
 from tests.gateway.api.harness import DEADLINE, JSON
 from tests.services.receipts.test_acks import ack

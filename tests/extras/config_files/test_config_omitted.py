@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.extras.config_files.test_config import ENDPOINTS, URL, apply, export
+from tests.extras.config_files.applying import ENDPOINTS, URL, apply, export
 from tests.services.sources.management import authenticate
 
 CODE = "function handler(webhook) { return webhook; }"

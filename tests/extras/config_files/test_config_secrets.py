@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 
 import pytest
 
-from tests.extras.config_files.test_config import URL
+from tests.extras.config_files.applying import URL
 from tests.services.sources.management import SOURCES, authenticate, patch
 from tests.services.sources.vendor_sources import rotate, secrets
 

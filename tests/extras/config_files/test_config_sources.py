@@ -9,7 +9,7 @@ from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.endpoints.routing_warnings import MAX_CHECKED
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.sources.models import SourceNew
-from tests.extras.config_files.test_config import URL, apply, export, wait_until_blocked
+from tests.extras.config_files.applying import URL, apply, export, wait_until_blocked
 from tests.services.sources.management import SOURCES, authenticate, create_source, error_summary, patch
 from tests.services.sources.vendor_sources import rotate, secrets
 from tests.store import bulk

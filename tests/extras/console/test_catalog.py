@@ -1,6 +1,6 @@
 """Pickers say when they do not offer every choice."""
 
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
 
 NEW = "/console/endpoints/new"
 

@@ -8,7 +8,7 @@ from relay.domain import ids
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
 from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import ALL_STATUSES, MessageStore, Selection
-from tests.extras.config_files.test_config import URL, apply, export
+from tests.extras.config_files.applying import URL, apply, export
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.resending.recoveries import outage, recover
 from tests.services.resending.replays import deliver, pending, replay

@@ -16,7 +16,7 @@ import pytest_asyncio
 from playwright.async_api import expect
 
 from tests.extras.console.browser.conftest import axe_script, browser_program
-from tests.extras.portal.test_pages import HOSTILE
+from tests.extras.portal.customer import HOSTILE
 from tests.support.browser import (
     DARK,
     LIGHT,

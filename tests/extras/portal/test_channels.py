@@ -3,7 +3,7 @@
 from html import unescape
 
 from relay.wording.examples import OTHER_VERSION
-from tests.extras.portal.test_pages import BASE, customer
+from tests.extras.portal.customer import BASE, customer
 from tests.services.endpoints.defaults import set_defaults
 from tests.services.endpoints.versioned_events import NEW as NEW_CHANNEL
 from tests.services.endpoints.versioned_events import OLD, publish_both_versions

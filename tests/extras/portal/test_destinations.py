@@ -5,7 +5,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.portal.app import create_portal
-from tests.extras.portal.test_pages import BASE, Customer, new_session
+from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.gateway.api.harness import attempt_record
 from tests.services.endpoints.queue_endpoints import FORMS_WITH_A_SECRET_IN_A_URL, QUEUE, offer
 from tests.support.credentials import bearer

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from relay.extras.portal.app import create_portal
-from tests.extras.portal.test_pages import BASE, Customer, new_session
+from tests.extras.portal.customer import BASE, Customer, new_session
 
 PAGE = f"{BASE}/endpoints/{{id}}"
 SINGLE = {"signature": "none", "hmac": {"header": "X-Sig"}, "event_id_header": "X-Id"}

@@ -1,7 +1,7 @@
 """A customer's pull endpoint, which has no URL, in the portal."""
 
 from relay.extras.portal.app import create_portal
-from tests.extras.portal.test_pages import BASE, Customer, new_session
+from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.support.credentials import bearer
 from tests.support.pull import Consumer
 

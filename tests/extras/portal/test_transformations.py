@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from relay.sandbox.scripts import ScriptPool
-from tests.extras.console.pages.test_endpoint_forms import form_fields
-from tests.extras.portal.test_pages import BASE, customer
+from tests.extras.console.pages.endpoint_forms import form_fields
+from tests.extras.portal.customer import BASE, customer
 
 ENDPOINT = f"{BASE}/endpoints/{{id}}"
 EDITOR = f"{ENDPOINT}/transformation"

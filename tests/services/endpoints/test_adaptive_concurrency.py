@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.extras.config_files.test_config import apply, export
+from tests.extras.config_files.applying import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.editing import change, sign_in
 

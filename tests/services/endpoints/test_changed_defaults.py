@@ -2,7 +2,7 @@
 
 from relay.store.auth.tenants import TenantStore
 from relay.transports.http.request import prepare
-from tests.extras.config_files.test_config import apply
+from tests.extras.config_files.applying import apply
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.defaults import rejected, set_defaults
 from tests.services.endpoints.editing import change, destination, sign_in

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from tests.extras.config_files.test_config import apply, export
+from tests.extras.config_files.applying import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.editing import OAUTH2, change, sign_in
 from tests.services.endpoints.queue_endpoints import (

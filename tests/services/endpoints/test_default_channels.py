@@ -3,7 +3,7 @@
 import pytest
 
 from relay.wording.impact import predates_channels
-from tests.extras.notices.test_problem_notices import Team
+from tests.extras.notices.team import Team
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.defaults import rejected, set_defaults
 from tests.services.failures.disabling import act, disable

@@ -7,7 +7,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.transports.http.request import prepare
-from tests.extras.config_files.test_config import apply, export
+from tests.extras.config_files.applying import apply, export
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.defaults import rejected, set_defaults
 from tests.services.endpoints.editing import OAUTH2, change, destination, sign_in

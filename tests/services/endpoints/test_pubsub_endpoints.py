@@ -6,7 +6,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
 from relay.extras.ui.credential_fields import edited_body, form_values
-from tests.extras.config_files.test_config import apply, export
+from tests.extras.config_files.applying import apply, export
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.endpoints.editing import change, sign_in
 from tests.services.endpoints.queue_endpoints import offer, rejected, use_customer_key

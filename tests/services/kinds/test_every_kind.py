@@ -16,8 +16,8 @@ import pytest
 
 from relay.store.dead_letters.jobs import BulkSteps
 from tests.extras.console.harness import Page
+from tests.extras.notices.team import team
 from tests.extras.notices.test_emails import scene
-from tests.extras.notices.test_problem_notices import team
 from tests.gateway.api.scopes.applications import SESSIONS, Site
 from tests.services.kinds.kinds import STATES, Handler, PullHandler
 from tests.services.resending import recoveries, replays

@@ -9,7 +9,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
-from tests.extras.notices.test_problem_notices import team
+from tests.extras.notices.team import team
 from tests.gateway.api.harness import attempt_record, new_id
 from tests.services.resending.recoveries import recover
 from tests.services.sources.trial_events import create, send_real, send_test

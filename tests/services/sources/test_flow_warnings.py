@@ -5,7 +5,7 @@ import pytest
 
 from relay.admin.doctor import sources as doctor
 from relay.admin.doctor.api import ApiReader, CheckedTenant
-from tests.extras.config_files.test_config import URL
+from tests.extras.config_files.applying import URL
 from tests.services.sources.management import authenticate, create_source, patch
 
 

@@ -14,7 +14,7 @@ from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.retention import DEFAULT_RETENTION, PruneResult, Retention
 from relay.store.replays.sender import EventSender
 from tests.store.harness import TENANT, attempt, event, idempotency_key, single_connection
-from tests.store.maintenance.test_retention import NOTHING, dead, delivered, row_counts, verifies
+from tests.store.maintenance.retention import NOTHING, dead, delivered, row_counts, verifies
 from tests.store.verification import redrive
 from tests.support.partitions import backdate, prune_day
 from tests.support.volumes import simulated_volume

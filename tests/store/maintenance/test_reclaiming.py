@@ -17,7 +17,7 @@ from relay.store.db.errors import StoreBusy, StoreUnavailable
 from relay.store.disk.reclaim import REWRITE_RETRY_SECONDS, SpaceReclaimer
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
 from tests.store.harness import Harness, attempt
-from tests.store.maintenance.test_retention import verifies
+from tests.store.maintenance.retention import verifies
 from tests.support.installation import eventually
 from tests.support.partitions import backdate, prune_day
 from tests.support.volumes import simulated_volume

@@ -22,12 +22,22 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import ExpiredDeadLetters, PruneResult, Retention
 from relay.store.queue.acks import AckRequest, AckStore
 from tests.store.harness import POLL_SECONDS, TENANT, Harness, attempt, event, idempotency_key, single_connection
+from tests.store.maintenance.retention import (
+    ATTEMPT_DAYS,
+    DEAD_DAYS,
+    DELIVERED_DAYS,
+    NOTHING,
+    dead,
+    delivered,
+    row_counts,
+    run_retention,
+    verifies,
+)
 from tests.store.verification import discard, populate_all_states, redrive, run_verification
 from tests.support.partitions import backdate, create_partition, prune_day
 
 pytestmark = pytest.mark.own_database
 
-DELIVERED_DAYS, DEAD_DAYS, ATTEMPT_DAYS = 30.0, 90.0, 30.0
 LONG_READ = "select count(*) from journal"
 
 
@@ -40,50 +50,12 @@ def today() -> date:
     return datetime.now(UTC).date()
 
 
-async def run_retention(retention: Retention) -> list[tuple[PruneResult, int, int]]:
-    """Run one full retention round and return (result, removed, kept) for each day."""
-    while (await retention.expire_dead_letters(DEAD_DAYS, batch=100)).dead_letters:
-        pass
-    found = []
-    for day in await retention.days_to_prune(min(DELIVERED_DAYS, DEAD_DAYS)):
-        pruned = await prune_day(retention, day, DELIVERED_DAYS)
-        found.append((pruned.result, pruned.gone, pruned.kept))
-    return found
-
-
 async def prune_like_earlier_release(world: Harness, receipt: UUID) -> None:
     """Drop the receipt's day, and leave its receipts and deliveries to be swept."""
     day = ids.day_of(receipt)
     await world.sql("insert into pruned_ranges select day, partition, number, number from journal where day = $1", day)
     await world.sql("insert into old_days values ($1, 0, now(), now())", day)
     await world.sql(f"drop table journal_{day:%Y%m%d}")
-
-
-async def delivered(world: Harness, *to: UUID, days: int, number: int = 1) -> list[UUID]:
-    """Create events that were fully delivered `days` ago."""
-    receipts = await world.enqueue(number, *(to or [await world.add_endpoint()]))
-    await world.record(*(attempt(each) for each in (await world.claim()).deliveries))
-    return await backdate(world.database, receipts, days)
-
-
-async def dead(world: Harness, *, days: int) -> UUID:
-    """Create an event that has been a dead letter for `days`."""
-    (receipt,) = await world.enqueue(1, await world.add_endpoint())
-    await world.record(attempt(await world.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
-    return (await backdate(world.database, [receipt], days))[0]
-
-
-async def row_counts(world: Harness) -> dict[str, int]:
-    """Count the rows in each table that holds part of an event."""
-    tables = ("journal", "receipts", "deliveries", "past_generations")
-    return {table: await world.count_rows(table) for table in tables}
-
-
-NOTHING = {"journal": 0, "receipts": 0, "deliveries": 0, "past_generations": 0}
-
-
-async def verifies(world: Harness) -> bool:
-    return (await run_verification(world)).ok
 
 
 async def test_expired_event_is_removed_with_receipt_and_deliveries(harness: Harness, retention: Retention) -> None:

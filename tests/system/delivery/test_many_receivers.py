@@ -21,7 +21,7 @@ from relay.extras.loadtest.sink import Behavior, start_sink
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.installation import LOOPBACK, Service, api, eventually, free_port
 from tests.system.conftest import LONG_TIMEOUTS
-from tests.system.ingest.test_vendor_events import new_key
+from tests.system.ingest.vendor_installation import new_key
 
 pytestmark = [
     pytest.mark.slow,

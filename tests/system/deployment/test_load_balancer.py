@@ -15,7 +15,7 @@ from relay.services.pull import models as pull
 from tests.support.installation import LOOPBACK, Installation, api, eventually, free_port
 from tests.support.raw_http import RawConnection, request
 from tests.support.servers.haproxy import SETTINGS, HAProxy
-from tests.web.server.test_server import hello, served
+from tests.web.server.serving import hello, served
 
 DEADLINE = 30.0
 SENDERS = 8

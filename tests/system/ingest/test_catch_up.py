@@ -23,7 +23,7 @@ from tests.support.installation import RELAY, eventually
 from tests.support.seccomp import filtered
 from tests.support.servers.github import APP, APP_ID, ORG, REPO, TOKEN, GitHubStub
 from tests.support.vendor_requests import source_fields
-from tests.system.ingest.test_vendor_events import DEADLINE, add_endpoint, client, new_key, running
+from tests.system.ingest.vendor_installation import DEADLINE, add_endpoint, client, new_key, running
 
 __all__ = ["client", "running"]
 

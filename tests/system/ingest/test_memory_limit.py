@@ -23,7 +23,7 @@ from tests.support.installation import LOOPBACK, Installation, Service, api, fre
 from tests.support.vendor_requests import signed_request, source_fields
 from tests.system.conftest import LONG_TIMEOUTS, managed
 from tests.system.deployment.test_console import signed_in
-from tests.system.ingest.test_vendor_events import SCRIPT, add_endpoint, new_key
+from tests.system.ingest.vendor_installation import SCRIPT, add_endpoint, new_key
 
 pytestmark = [
     pytest.mark.slow,

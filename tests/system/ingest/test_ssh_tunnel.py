@@ -12,7 +12,7 @@ from tests.support.doc_blocks import block
 from tests.support.installation import api, eventually, free_port
 from tests.support.tools import downloaded, find_program
 from tests.support.vendor_requests import signed_request, source_fields, vendor_secret
-from tests.system.ingest.test_vendor_events import DEADLINE, header, new_key
+from tests.system.ingest.vendor_installation import DEADLINE, header, new_key
 
 PAGE = "docs/guides/vendor-webhooks.md"
 

@@ -4,7 +4,6 @@ import json
 import signal
 from codecs import BOM_UTF8
 from datetime import UTC, datetime, timedelta
-from types import SimpleNamespace
 from urllib.parse import parse_qsl
 from uuid import uuid4
 
@@ -14,41 +13,13 @@ from relay_client import Relay
 from tests.support.installation import Service, api, eventually, metrics
 from tests.support.servers.manual_receiver import ManualReceiver
 from tests.support.vendor_requests import signed_request, source_fields
-from tests.system.conftest import LONG_TIMEOUTS, shared_installation
+from tests.system.ingest.vendor_installation import DEADLINE, SCRIPT, add_endpoint, client, header, new_key, running
 
-DEADLINE = 60.0
+__all__ = ["client", "running"]
+
+
 SHOP, DOMAIN = "x-shopify-shop-domain", "example.myshopify.com"
 QUERY = "order=A-4711&to=a%40b+c&order=/../" + "x" * 2_000
-SCRIPT = "function handler(w) { w.payload.type = w.eventType; return w }"
-
-
-@pytest.fixture(scope="module")
-def running(request):
-    """An installation of this module's own, because sources need an admin key."""
-    for installation in shared_installation(request, LONG_TIMEOUTS | {"RELAY_LOG_LEVEL": "debug"}):
-        gateway, dispatcher = installation.gateway(), installation.dispatcher()
-        assert dispatcher.started
-        with api(gateway) as operator:
-            operator.headers["authorization"] = new_key(operator, scopes=["operator"])
-            yield SimpleNamespace(installation=installation, gateway=gateway, operator=operator)
-
-
-@pytest.fixture
-def client(running):
-    """The admin of a new tenant."""
-    tenant = f"acct_{uuid4().hex}"
-    running.operator.post("/v1/tenants", json={"id": tenant, "name": tenant}).raise_for_status()
-    with api(running.gateway) as opened:
-        opened.headers["authorization"] = new_key(running.operator, scopes=["admin"], tenant=tenant)
-        yield opened
-
-
-def new_key(client, **fields):
-    return "Bearer " + client.post("/v1/keys", json={"name": "first", **fields}).raise_for_status().json()["secret"]
-
-
-def add_endpoint(client, url, **fields):
-    return client.post("/v1/endpoints", json={"url": url, **fields}).raise_for_status().json()
 
 
 @pytest.fixture
@@ -63,10 +34,6 @@ def send(client):
         return request
 
     return send
-
-
-def header(arrival, name):
-    return {key.lower(): value for key, value in dict(arrival.headers).items()}.get(name)
 
 
 async def test_filtered_transformed_and_ordered(running, client, send, receiver):

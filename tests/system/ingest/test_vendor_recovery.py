@@ -15,7 +15,7 @@ import pytest
 from relay.domain.vendors.rejections import MAX_BYTES
 from relay_client import Relay
 from tests.support.vendor_requests import signed_request, source_fields, vendor_secret
-from tests.system.ingest.test_vendor_events import DEADLINE, SCRIPT, add_endpoint, client, header, running
+from tests.system.ingest.vendor_installation import DEADLINE, SCRIPT, add_endpoint, client, header, running
 
 __all__ = ["client", "running"]
 

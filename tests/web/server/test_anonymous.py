@@ -12,7 +12,7 @@ from relay.web.server.connection import ConnectionTimeouts
 from relay.web.server.tls import TlsConfig
 from tests.support.certificates import issue
 from tests.support.raw_http import RawConnection, request
-from tests.web.server.test_server import CHUNKED, GET, POST, TIMEOUT_SECONDS, echo, served
+from tests.web.server.serving import CHUNKED, GET, POST, TIMEOUT_SECONDS, echo, served
 
 KIB = 1024
 NO_TIMEOUTS = ConnectionTimeouts(keep_alive=3600, head=3600)

@@ -8,7 +8,7 @@ import pytest
 from relay.web.bodies import ABORT_RESPONSE
 from relay.web.server.parser import MAX_HEADERS
 from tests.support.raw_http import RawConnection, request
-from tests.web.server.test_server import CHUNKED, POST, TIMEOUT_SECONDS, echo, hello, host_and_port, served
+from tests.web.server.serving import CHUNKED, POST, TIMEOUT_SECONDS, echo, hello, host_and_port, served
 
 
 async def stream_path(scope, receive, send):

@@ -6,8 +6,7 @@ import asyncio
 import json
 import socket
 import ssl
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import suppress
 from datetime import UTC
 from email.utils import parsedate_to_datetime
 from pathlib import Path
@@ -19,75 +18,26 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.process.errors import CannotRun
-from relay.process.sockets import UNREAD_TIMEOUT_SECONDS, bound_address, listen
-from relay.settings import BindAddress, read
-from relay.web.bodies import RequestBody, send_response
-from relay.web.responses import HttpResponse
+from relay.settings import read
 from relay.web.server.connection import TRANSPORT, ConnectionTimeouts, HttpConnection
 from relay.web.server.exchange import Exchange
 from relay.web.server.parser import HEAD_BYTES
-from relay.web.server.server import DEFAULT_TIMEOUTS, serve
-from relay.web.server.tls import TlsConfig, tls_from_settings
+from relay.web.server.tls import tls_from_settings
 from tests.support.certificates import issue
 from tests.support.raw_http import ConnectionClosed, RawConnection, request
+from tests.web.server.serving import (
+    CHUNKED,
+    GET,
+    POST,
+    TIMEOUT_SECONDS,
+    RunningServer,
+    echo,
+    hello,
+    host_and_port,
+    served,
+)
 
-TIMEOUT_SECONDS = 20.0
-GET = request("GET", "/")
 SHORT_HEAD = ConnectionTimeouts(head=0.05)
-
-
-async def hello(_: Scope, __: Receive, send: Send) -> None:
-    await send({"type": "http.response.start", "status": 200, "headers": [(b"content-length", b"5")]})
-    await send({"type": "http.response.body", "body": b"hello"})
-
-
-class RunningServer:
-    """A server started for one test."""
-
-    def __init__(self, url: str, stop: asyncio.Event, task: asyncio.Task[None]) -> None:
-        self.url = url
-        self.stop = stop
-        self.task = task
-
-
-@asynccontextmanager
-async def served(
-    app: ASGIApp,
-    *,
-    drain_seconds: float = TIMEOUT_SECONDS / 2,
-    tls: TlsConfig | None = None,
-    timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
-    unread_seconds: float = UNREAD_TIMEOUT_SECONDS,
-    **options,
-) -> AsyncIterator[RunningServer]:
-    stop, ready = asyncio.Event(), asyncio.Event()
-    listener = listen(BindAddress("127.0.0.1", 0), "RELAY_BIND", unread_seconds=unread_seconds)
-    url = f"http://{bound_address(listener)}"
-    task = asyncio.create_task(
-        serve(
-            app,
-            listener,
-            stop=stop,
-            ready=ready.set,
-            drain_seconds=drain_seconds,
-            tls=tls,
-            timeouts=timeouts,
-            **options,
-        )
-    )
-    async with asyncio.timeout(TIMEOUT_SECONDS):
-        await ready.wait()
-    try:
-        yield RunningServer(url, stop, task)
-    finally:
-        stop.set()
-        async with asyncio.timeout(TIMEOUT_SECONDS):
-            await task
-
-
-def host_and_port(server: RunningServer) -> tuple[str, int]:
-    host, _, port = server.url.removeprefix("http://").partition(":")
-    return host, int(port)
 
 
 async def until_refused(server: RunningServer) -> None:
@@ -133,16 +83,6 @@ async def test_head_sent_byte_by_byte_is_served() -> None:
         assert (await wire.exchange(GET)).body == b"hello"
 
 
-async def echo(scope: Scope, receive: Receive, send: Send) -> None:
-    """Echo the body, and echo the request's `x-` headers in one response header."""
-    intake = RequestBody.from_scope(scope, receive)
-    body = b"".join([await intake.read(1 << 20)])
-    echoed = b";".join(b"%b=%b" % header for header in scope["headers"] if header[0].startswith(b"x-"))
-    await send_response(HttpResponse(200, b"text/plain", body, ((b"x-echo", echoed),)), intake, send)
-
-
-POST = b"POST / HTTP/1.1\r\nhost: relay.test\r\n"
-CHUNKED = POST + b"transfer-encoding: chunked\r\n\r\n"
 UPGRADE_OFFERS = {
     "java": b"connection: Upgrade, HTTP2-Settings\r\nupgrade: h2c\r\nhttp2-settings: AAEAAEAAAAIAAAAB\r\n",
     "websocket": b"connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n",

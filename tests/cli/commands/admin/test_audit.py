@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import Service
 

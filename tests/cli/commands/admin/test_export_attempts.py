@@ -9,7 +9,7 @@ import pytest
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import block
 from tests.support.servers.receiver import Receiver
-from tests.web.server.test_server import served
+from tests.web.server.serving import served
 from tests.web.test_downloads import failing_download
 
 

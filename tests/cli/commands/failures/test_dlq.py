@@ -8,7 +8,7 @@ import re
 import httpx
 import pytest
 
-from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.messages import numbers

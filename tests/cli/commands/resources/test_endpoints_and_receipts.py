@@ -12,13 +12,10 @@ import httpx
 import pytest
 
 from relay.cli.commands.resources import redrive
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, START_SECONDS, Service, eventually
 from tests.support.messages import numbers
-
-
-def receiver_url(relay: Service, path: str) -> str:
-    return f"{relay.started['receiver']}{path}"
 
 
 def received_requests(relay: Service, path: str) -> list[dict[str, Any]]:

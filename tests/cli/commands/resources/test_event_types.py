@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.cli.commands.resources.test_endpoints_and_receipts import receiver_url
+from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import run_on_terminal
 
 

@@ -1,11 +1,11 @@
 """Pin every customer's endpoints to a channel."""
 
 from relay.wording.examples import OTHER_VERSION
-from tests.cli.commands.resources.test_update_all import ALL, acme, operator
+from tests.cli.commands.resources.organization import ALL, acme, operator
 from tests.services.endpoints.test_default_channels import GITHUB, HANDLERS
 from tests.services.endpoints.versioned_events import NEW, OLD
 from tests.services.preview.support import LARGE
-from tests.system.test_replace_your_sender import until
+from tests.system.guide_environment import until
 
 __all__ = ["acme", "operator"]
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.cli.commands.resources.test_update_all import ALL, URL, acme, operator
+from tests.cli.commands.resources.organization import ALL, URL, acme, operator
 
 __all__ = ["acme", "operator"]
 

@@ -3,8 +3,7 @@
 import json
 import re
 import shlex
-from contextlib import closing, contextmanager
-from uuid import uuid4
+from contextlib import contextmanager
 
 import httpx
 import pytest
@@ -14,61 +13,14 @@ from relay.cli.api.bulk_preview import preview_sample
 from relay.cli.api.bulk_update import BulkUpdate, Target
 from relay.cli.input.endpoint_edit import EndpointEdit
 from relay.command_errors import CommandFailed
-from tests.cli.conftest import EXAMPLE_KEY, Shell, run_on_terminal
+from tests.cli.commands.resources.organization import ALL, URL, Organization, acme, operator
+from tests.cli.conftest import run_on_terminal
 from tests.support.doc_blocks import block
-from tests.support.installation import Installation
 
-URL = "http://127.0.0.1:9/hook"
-ALL = "endpoints update --all"
+__all__ = ["acme", "operator"]
+
+
 GUIDE = "docs/guides/customers.md"
-
-
-@pytest.fixture(scope="module")
-def operator(tmp_path_factory, shared_dsn):
-    settings = {"RELAY_SECRET_KEYS": EXAMPLE_KEY}
-    key = Shell(DATABASE_URL=shared_dsn, **settings).run_json("keys", "create", "--local", "--scope", "operator")
-    with closing(Installation(tmp_path_factory.mktemp("bulk"), shared_dsn, settings)) as installation:
-        url, headers = installation.gateway().url, {"authorization": f"Bearer {key['secret']}"}
-        with httpx.Client(base_url=url, headers=headers, trust_env=False, timeout=30) as http:
-            yield http
-
-
-class Organization:
-    """A new organization, and a shell with its admin key."""
-
-    def __init__(self, http):
-        self.http = http
-        self.id = self.call("POST", "tenants", "acct_default", name="Acme", kind="organization")["id"]
-        self.shell = self.shell_in(self.id)
-
-    def call(self, method, path, tenant, /, **body):
-        response = self.http.request(method, f"/v1/{path}", json=body or None, headers={"relay-tenant": tenant})
-        assert response.is_success, response.text
-        return response.json() if response.content else None
-
-    def shell_in(self, tenant, scope="admin"):
-        key = self.call("POST", "keys", tenant, name=uuid4().hex, scopes=[scope])
-        return Shell(RELAY_URL=str(self.http.base_url), RELAY_API_KEY=key["secret"])
-
-    def add(self, tenant=None, **options):
-        tenant = tenant or self.call("PUT", f"tenants/c{uuid4().hex}", self.id, name="Customer")["id"]
-        return self.call("POST", "endpoints", tenant, **{"url": URL, "name": "main", **options})
-
-    def on(self, endpoint, method="GET", /, **body):
-        return self.call(method, f"endpoints/{endpoint['id']}", endpoint["tenant"], **body)
-
-    def values(self, name, *endpoints):
-        return [self.on(each)[name] for each in endpoints]
-
-    def run(self, command, code=0, shell=None):
-        done = (shell or self.shell).run(*shlex.split(command))
-        assert done.returncode == code, done.stderr
-        return json.loads(done.stdout or "null"), done.stderr.decode()
-
-
-@pytest.fixture
-def acme(operator):
-    return Organization(operator)
 
 
 def test_only_matching_endpoints_of_one_organizations_customers_change(acme, operator):

@@ -14,7 +14,7 @@ from relay.extras.portal.app import create_portal
 from relay.store.search.events import EventSearch, SearchLimits
 from relay.web.middleware import mount
 from tests.extras.console.harness import ConsoleHarness
-from tests.extras.portal.test_pages import new_session
+from tests.extras.portal.customer import new_session
 from tests.gateway.api.harness import Harness
 from tests.support.asgi import call
 from tests.support.browser import monitored

@@ -15,8 +15,8 @@ from relay.store.dead_letters.jobs import BulkSteps
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.jobs.steps import StepFailed
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
+from tests.extras.console.pages.event_list import HOSTILE, listed
 from tests.extras.console.pages.test_dead_letters import PATH, dead_letter_pending
-from tests.extras.console.pages.test_events import HOSTILE, listed
 from tests.support.volumes import simulated_volume
 
 REDRIVE = f"{PATH}/redrive"

@@ -11,7 +11,7 @@ import pytest
 
 from relay.store.dead_letters.listing import DeadLetters
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
-from tests.extras.console.pages.test_events import HOSTILE, listed, page_links
+from tests.extras.console.pages.event_list import HOSTILE, listed, page_links
 
 PATH = "/console/dead-letters"
 GROUPS = f"{PATH}?by=endpoint"

@@ -15,30 +15,13 @@ from relay.extras.console.pages.events.rows import LIMITS
 from relay.extras.ui.previews import MAX_CHARACTERS
 from relay.store.search.events import EventSearch, SearchLimits
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
+from tests.extras.console.pages.event_list import HOSTILE, labels, listed, page_links
 from tests.store.endpoints.test_health import BLOCKING_SQL
 from tests.support.organizations import create_organization
 from tests.support.runtime import next_millisecond
 
 PATH = "/console/events"
-HOSTILE = "<script>alert(1)</script>"
-
-_RECEIPT = re.compile(r'<a href="/console/receipts/(rcp_[0-9a-f]{32})[^"]*" title')
-_PAGE_LINK = re.compile(r'<a href="([^"]*)" rel="(prev|next)"')
-
-
-def listed(page: Page) -> list[str]:
-    """Return the receipt IDs on a page, in order."""
-    assert page.status == 200, page.text
-    return _RECEIPT.findall(page.markup)
-
-
-def page_links(page: Page) -> dict[str, str]:
-    return {rel: unescape(href) for href, rel in _PAGE_LINK.findall(page.markup)}
-
-
-def labels(page: Page) -> list[str]:
-    return page.texts("data-progress=")
 
 
 async def get_page(browser: Browser, **fields: str) -> Page:

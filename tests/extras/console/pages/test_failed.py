@@ -5,8 +5,8 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.wording.stages import is_failed
-from tests.extras.console.pages.test_endpoint_forms import form_fields
-from tests.extras.console.pages.test_events import labels, listed
+from tests.extras.console.pages.endpoint_forms import form_fields
+from tests.extras.console.pages.event_list import labels, listed
 from tests.services.receipts.diagnosis import Case
 from tests.services.resending.replays import replay
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from relay.extras.console.impact import SEEN, load_impact
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.support.organizations import create_organization
 
 SCHEMAS = "/console/settings/schemas"

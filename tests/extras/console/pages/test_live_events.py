@@ -17,7 +17,7 @@ from starlette.types import Message
 from relay.extras.console.pages.events import live
 from relay.extras.console.pages.events.routes import STREAM
 from tests.extras.console.harness import HOST, Browser, ConsoleHarness, Page, values_of
-from tests.extras.console.pages.test_events import HOSTILE, listed
+from tests.extras.console.pages.event_list import HOSTILE, listed
 from tests.gateway.api.harness import DEADLINE
 from tests.support.runtime import real_runtime
 

@@ -6,7 +6,7 @@ import pytest
 
 from relay.dispatcher.maintenance.queue_metrics import BacklogWatch
 from relay.store.maintenance.health import HealthStore
-from tests.extras.console.pages.test_endpoint_forms import form_fields, get_endpoint
+from tests.extras.console.pages.endpoint_forms import form_fields, get_endpoint
 from tests.services.resending.replays import finish
 from tests.support.failing import gone, succeed
 from tests.support.organizations import create_organization

@@ -12,7 +12,7 @@ from relay.admin.doctor.traffic import diagnose_traffic
 from relay.cli.output.signals import follow_signals
 from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.summary import ProblemReader
-from tests.extras.notices.test_problem_notices import Team
+from tests.extras.notices.team import Team
 from tests.services.catalog.test_failing_producers import require_numbers, violate
 from tests.services.signals.doctor import doctor, levels
 from tests.services.sources.management import create_source

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.extras.console.pages.test_endpoint_forms import (
+from tests.extras.console.pages.endpoint_forms import (
     NEW,
     PATH,
     URL,

@@ -5,7 +5,7 @@ from html import unescape
 
 from relay.store.maintenance.service_settings import save_service_settings
 from relay.wording.examples import OTHER_VERSION
-from tests.extras.notices.test_problem_notices import Team
+from tests.extras.notices.team import Team
 from tests.services.endpoints.versioned_events import NEW, OLD, publish, publish_both_versions
 from tests.services.preview.support import LARGE, succeed
 

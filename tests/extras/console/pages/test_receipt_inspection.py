@@ -10,7 +10,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.console.feeds import Feeds, ended_stream
 from relay.extras.ui import wording
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_receipts import dead_event, partly_dead_event, path, pending_event, why
 from tests.services.scheduling.waiting import replace
 

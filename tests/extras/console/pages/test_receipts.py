@@ -30,8 +30,8 @@ from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
 from relay.wording.limits import describe_limit
 from tests.extras.console.harness import Browser, ConsoleHarness, Page, parse_receipt
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_dead_letters import dead_letter_pending
-from tests.extras.console.pages.test_endpoint_forms import form_fields
 from tests.gateway.api.harness import DEADLINE, Harness
 from tests.gateway.api.matrix import diagonal
 from tests.support.asgi import call, served

@@ -6,8 +6,8 @@ from urllib.parse import urlencode
 
 import pytest
 
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
-from tests.extras.console.pages.test_endpoint_forms import form_fields
 from tests.services.resending.recoveries import outage, step
 from tests.services.resending.replays import finish
 

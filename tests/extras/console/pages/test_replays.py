@@ -1,6 +1,6 @@
 """Test the pages for filters and replays."""
 
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.services.resending.replays import finish
 
 

@@ -7,7 +7,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.ui.transformations import TEMPLATES
-from tests.extras.console.pages.test_endpoint_forms import edit, form_fields
+from tests.extras.console.pages.endpoint_forms import edit, form_fields
 
 CODE = "function handler(w) {\n  console.log(w.env.team);\n  w.payload = w.payload.data.user.name;\n  return w;\n}"
 DRAFT = {"code": CODE.replace("\n", "\r\n"), "variables": '{"team": "ops"}', "enabled": "on"}

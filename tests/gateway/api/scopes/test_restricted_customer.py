@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from tests.extras.console.harness import Page
-from tests.extras.console.pages.test_endpoint_forms import form_fields
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.gateway.api.scopes.applications import CREDENTIAL, SESSIONS, Site
 from tests.gateway.api.scopes.test_every_route import ALLOWED, outcome, valid_fields
 

@@ -16,7 +16,7 @@ from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
 from tests.support.raw_http import RawConnection, request
 from tests.support.vendor_requests import signed_request
-from tests.web.server.test_server import served
+from tests.web.server.serving import served
 
 SIZE = 2 * LARGE_BYTES
 BODY = b"abcd" * (SIZE // 4)

@@ -1,0 +1,9 @@
+"""Address the test receiver that a running Relay started."""
+
+from __future__ import annotations
+
+from tests.support.installation import Service
+
+
+def receiver_url(relay: Service, path: str) -> str:
+    return f"{relay.started['receiver']}{path}"
