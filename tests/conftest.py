@@ -23,6 +23,11 @@ from tests.support.certificates import issue
 from tests.support.forking import launcher
 from tests.support.run import Run
 
+# Make a failed assertion in these packages' helper modules show its values, as one in a test file does.
+pytest.register_assert_rewrite(
+    "tests.cli", "tests.dispatcher", "tests.extras", "tests.services", "tests.store", "tests.system", "tests.web"
+)
+
 pytest_plugins = [
     "tests.support.cpu_report",
     "tests.support.database",
