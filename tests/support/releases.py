@@ -32,6 +32,7 @@ RELEASES = [
     Release("0.4.0", "83731a0be97ae980febe3acb26f8904b12e35cfd", 131),
     Release("0.5.0", "d13f2124fbf78c83b5b4c2939eba0000563b8d89", 182),
     Release("0.6.0", "2db48c1e89216824627d01b4ea7562e725e1a3b3", 194),
+    Release("0.7.0", "8bf624ac7bf34b3363b1e83251e3967bf7d248e5", 203),
 ]
 PREVIOUS = RELEASES[-1]
 THIS_RELEASE = __version__.partition(".dev")[0]

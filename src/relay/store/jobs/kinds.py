@@ -58,8 +58,6 @@ class JobKind:
     """The column that holds the time of the next step."""
     columns: str = "j.*"
     """The columns that a step receives. They include the key, `tenant` and `failures`."""
-    on_failure: str = ""
-    """Extra assignments, each after a comma, for when a step fails. `$4` is the seconds until the next step."""
     history: JobTable | None = None
     """Set only if users start, read and cancel these jobs through the shared statements."""
 
@@ -75,8 +73,6 @@ REPLAYS = JobKind(
     index="replays_unfinished",
     # A replay that has ended still takes steps until its list of events is deleted, which clears `listed`.
     unfinished="j.status = 'running' or j.listed is not null",
-    # The `due_at` column remains only for version 0.6.0. Remove this with it in 0.8.0.
-    on_failure=", due_at = greatest(j.due_at, now() + 2 * $4 * interval '1 second')",
     history=JobTable("replays_of_endpoint", owner="endpoint_id", age="id"),
 )
 RECOVERIES = JobKind(

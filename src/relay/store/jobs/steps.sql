@@ -19,7 +19,7 @@ order by {job.turn}, {job.order} limit 1 for no key update skip locked;
 -- parameters: key, failures, last error, seconds until the next step
 -- index: {job.table}_pkey
 update {job.table} j
-set failures = $2, last_error = $3, {job.due} = now() + $4 * interval '1 second' {job.on_failure}
+set failures = $2, last_error = $3, {job.due} = now() + $4 * interval '1 second'
 where j.{job.key} = $1;
 
 -- end

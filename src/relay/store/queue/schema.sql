@@ -67,7 +67,6 @@ create table deliveries (
     dead_at timestamptz,
     dead_reason dead_reason,  -- Read it with `shown_reason`: see dead_letters/functions/dead_reasons.sql.
     last_error text,
-    announced_at timestamptz,  -- Unused. Remove in 0.8.0.
     redriven_at timestamptz,  -- When it was last resent on demand, or queued by a replay, a recovery or late routing.
     discarded_at timestamptz,  -- When this dead letter left the dead-letter queue for good. It stays `dead`.
     owed_by xid8,  -- The transaction that queued it, if later than its event's. The quorum must confirm that one too.
@@ -90,13 +89,11 @@ create table deliveries (
     success_headers text,
     batch_token uuid,  -- Equals `lease_token` if a pull consumer leased it together with others.
     script_runs jsonb,  -- The results of its endpoint's script. See relay.domain.transformations.runs.
-    first_failed_at timestamptz,  -- Unused. Remove in 0.8.0.
     has_omitted_history boolean,  -- Whether Relay left out some of its attempts because the disk was nearly full.
     -- A pull delivery's expired leases in this generation, and the number of those in a batch.
     -- They stand in for the attempts that a full disk omits.
     expired_tokens uuid[],
     batch_expiries integer,
-    batch_expiry_seconds double precision,  -- Only 0.6.0 uses it. Remove in 0.8.0.
     -- The end of its planned wait, from the event's `deliver_at` or the endpoint's `delay_seconds`. Parking and retries
     -- overwrite `due_at`, but not this. A delivery that replaces untried ones takes over their earliest time.
     scheduled_for timestamptz,

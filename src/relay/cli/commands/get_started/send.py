@@ -129,8 +129,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     if key is not None:
         headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
-        # A 0.6.0 gateway needs the full name. Remove in 0.8.0.
-        headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
+        headers["relay-schema"] = _header_value(schema, "--schema")
     headers |= _label_headers(ordering_key, subject, channels)
     if deliver_at is not None:
         headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))

@@ -1,0 +1,16 @@
+"""A recorded version is finished, so a schema change belongs to the next one."""
+
+from relay.store.db.migrate import migrations
+from tests.released.versions import RELEASES, parse_version
+from tests.support.releases import THIS_RELEASE
+
+
+def test_recorded_version_gains_no_migration():
+    newest = RELEASES[0]
+    recorded = (newest / "database/dump.sql").read_text(encoding="utf-8")
+    added = [migration.name for migration in migrations() if migration.name not in recorded]
+    is_released = parse_version(THIS_RELEASE) <= parse_version(newest.name)
+    assert not (is_released and added), (
+        f"{newest.name} is released, so it cannot gain {', '.join(added)}. "
+        'First follow "Start the next version" in tests/released/README.md.'
+    )
