@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-import tomllib
+from configparser import ConfigParser
 from pathlib import Path
 
 import pytest
@@ -45,10 +45,9 @@ def test_every_extra_is_described() -> None:
 
 
 def test_every_package_is_a_required_layer() -> None:
-    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"][
-        "contracts"
-    ]
-    (layers,) = (each["layers"] for each in contracts if each["type"] == "layers" and each["containers"] == ["relay"])
+    contracts = ConfigParser()
+    contracts.read(ROOT / ".importlinter", encoding="utf-8")
+    layers = contracts["importlinter:contract:layers"]["layers"].strip().splitlines()
     entries = {item.strip() for layer in layers for item in layer.split("|")}
     assert {item for item in entries if not item.startswith("(")} == packages()
 
