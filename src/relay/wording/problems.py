@@ -1,7 +1,6 @@
 """Describe an open problem for the overview, `relay top` and `relay doctor`.
 
-A producer is an application that publishes events. Each `Description` constant is a template, whose placeholders
-`describe_problem` fills in.
+Each `Description` constant is a template, whose placeholders `describe_problem` fills in.
 """
 
 from __future__ import annotations

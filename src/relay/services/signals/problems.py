@@ -1,7 +1,4 @@
-"""The API's form of an open problem, such as a failing endpoint or a silent source.
-
-A producer is an application that publishes events.
-"""
+"""The API's form of an open problem, such as a failing endpoint or a silent source."""
 
 from __future__ import annotations
 
