@@ -116,9 +116,9 @@ def file_errors(destination: Path | str) -> Iterator[None]:
     except OSError as error:
         raise CannotRun(f"Cannot write to {destination}: {error.strerror}.") from error
     except ProgramFailed as error:
-        advice = (
-            " Name a newer program with `relay admin backup --pg-dump`." if "version mismatch" in str(error) else ""
-        )
+        advice = ""
+        if "version mismatch" in str(error):
+            advice = ". Set RELAY_POSTGRES_BIN to a directory with the pg_dump and pg_restore of the server's version."
         raise CannotRun(f"The backup to {destination} failed: {error}{advice}") from error
 
 
