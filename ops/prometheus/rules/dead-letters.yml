@@ -26,7 +26,7 @@ groups:
         annotations:
           summary: "{{ $labels.consumer }} has new dead letters"
           description: >-
-            About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
+            About {{ $value | printf "%.0f" }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
             minutes.
           runbook: docs/operations.md#relaydeadlettersrising
 
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "{{ $labels.consumer }} has many new dead letters"
           description: >-
-            About {{ $value | humanize }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
+            About {{ $value | printf "%.0f" }} deliveries to {{ $labels.consumer }} were dead-lettered in the last 15
             minutes.
           runbook: docs/operations.md#relaydeadlettersflooding
 
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: Events match no endpoint
           description: >-
-            About {{ $value | humanize }} events matched no endpoint in the last 15 minutes and are in the dead-letter
+            About {{ $value | printf "%.0f" }} events matched no endpoint in the last 15 minutes and are in the dead-letter
             queue. A subscription is missing, or an event type is new or misspelled.
           runbook: docs/operations.md#relaynoroute
 

@@ -119,7 +119,7 @@ groups:
         annotations:
           summary: Workers are crashing or stalling
           description: >-
-            About {{ $value | humanize }} deliveries were requeued in the last 10 minutes because their leases expired.
+            About {{ $value | printf "%.0f" }} deliveries were requeued in the last 10 minutes because their leases expired.
             Receivers may get duplicates.
           runbook: docs/operations.md#relayleasesreaped
 
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: "Workers of {{ $labels.job }} {{ $labels.instance }} keep crashing"
           description: >-
-            About {{ $value | humanize }} workers exited unexpectedly in the last 15 minutes. Each was replaced.
+            About {{ $value | printf "%.0f" }} workers exited unexpectedly in the last 15 minutes. Each was replaced.
           runbook: docs/operations.md#relayworkersdying
 
       - alert: RelayClockSkewed

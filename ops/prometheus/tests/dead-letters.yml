@@ -160,6 +160,25 @@ tests:
               description: "About 30 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
               runbook: "docs/operations.md#relaynoroute"
 
+  - name: an extrapolated count is rounded
+    interval: 1m
+    input_series:
+      - series: 'up{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '1x60'
+      - series: 'dlq_inflow_total{job="relay-gateway", instance="g:8080", installation="compose", consumer="", reason="no_route"}'
+        values: '0x24 2x30'
+    alert_rule_test:
+      - alertname: RelayNoRoute
+        eval_time: 26m30s
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              installation: compose
+            exp_annotations:
+              summary: "Events match no endpoint"
+              description: "About 2 events matched no endpoint in the last 15 minutes and are in the dead-letter queue. A subscription is missing, or an event type is new or misspelled."
+              runbook: "docs/operations.md#relaynoroute"
+
   - name: a single event matches nothing
     interval: 15s
     input_series:
