@@ -28,6 +28,9 @@ echo "  Fedora, RHEL:    dnf install python3.12" >&2; \
 echo "  Others:          https://www.python.org/downloads/" >&2; \
 exit 1
 endef
+# An environment loses its packages when its Python is removed or replaced. This prerequisite then creates it again.
+if_unusable = $(shell $(1)/bin/python -c 'import pip' >/dev/null 2>&1 || echo FORCE)
+FORCE:
 PIP_INSTALL := -m pip --disable-pip-version-check install
 INSTALL_LOCKS := -m scripts.install_locks
 # Modules are compiled on first use, so Python must be allowed to keep the bytecode.
@@ -48,6 +51,7 @@ help:  ## List the targets
 setup: $(VENV)/.compiled  ## Install Relay and the development tools into .venv
 	@:
 
+$(BIN)/python $(RUNTIME): $(call if_unusable,$(VENV))
 $(BIN)/python:
 	$(call make_venv,$(VENV))
 
@@ -83,10 +87,11 @@ run-portal: $(RUNTIME)  ## Start Relay with a sample organization, and print a l
 .PHONY: test-tools
 test-tools: .tools/debian .tools/github .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/ssh .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/image-wheels: | $(DEV)
+.tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/engine .tools/image-wheels: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
 .tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml
-.tools/image-wheels: requirements.lock requirements/dev.lock tests/support/releases.py
+.tools/image-wheels: requirements.lock requirements/dev.lock
+.tools/engine .tools/image-wheels: Dockerfile tests/support/releases.py
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
@@ -225,7 +230,7 @@ chaos-mutants: $(DEV)  ## Plant each known bug in a copy, and require `make chao
 	@$(BIN)/python -m scripts.chaos_mutants $(ONLY)
 
 # Patroni has its own environment and lock, so that its dependencies do not constrain Relay's.
-$(HA_VENV)/.installed: ops/patroni/requirements.lock
+$(HA_VENV)/.installed: ops/patroni/requirements.lock $(call if_unusable,$(HA_VENV))
 	$(call make_venv,$(HA_VENV))
 	$(HA_VENV)/bin/python $(PIP_INSTALL) --quiet --require-hashes --no-deps -r ops/patroni/requirements.lock
 	@touch $@
@@ -289,7 +294,7 @@ bench-quorum bench-fairness bench-fan-out: setup
 load-test: setup
 	$(BIN)/relay admin loadtest sweep
 
-$(DOCS_VENV)/.installed: requirements/docs.lock
+$(DOCS_VENV)/.installed: requirements/docs.lock $(call if_unusable,$(DOCS_VENV))
 	$(call make_venv,$(DOCS_VENV))
 	$(DOCS_VENV)/bin/python $(INSTALL_LOCKS) requirements/docs.lock
 	@touch $@
@@ -334,11 +339,11 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 	$(LOCK) $(UPGRADE) --output-file requirements/fuzz.lock requirements/fuzz.in
 	$(LOCK) $(UPGRADE) --output-file requirements/audit.lock requirements/audit.in
 
-$(LOCK_VENV)/bin/pip-compile:
+$(LOCK_VENV)/bin/pip-compile: $(call if_unusable,$(LOCK_VENV))
 	$(call make_venv,$(LOCK_VENV))
 	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
 
-$(AUDIT_VENV)/.installed: requirements/audit.lock
+$(AUDIT_VENV)/.installed: requirements/audit.lock $(call if_unusable,$(AUDIT_VENV))
 	$(call make_venv,$(AUDIT_VENV))
 	@$(AUDIT_VENV)/bin/python $(INSTALL_LOCKS) requirements/audit.lock
 	@touch $@

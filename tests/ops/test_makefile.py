@@ -1,0 +1,51 @@
+"""`make run` installs Relay again if the Python of its virtual environment was removed or replaced."""
+
+import os
+import shutil
+import subprocess
+import venv
+
+import pytest
+
+from tests.docs.tree import ROOT
+
+pytestmark = pytest.mark.requires_tool("make")
+
+INSTALL_STEPS = ["venv --clear .venv", "install_locks requirements.lock", "--editable ."]
+
+
+@pytest.fixture
+def clone(tmp_path):
+    """A directory in which make considers Relay installed."""
+    for name in ("Makefile", "requirements.lock", "pyproject.toml"):
+        shutil.copy(ROOT / name, tmp_path)
+    venv.create(tmp_path / ".venv", symlinks=True)
+    (packages,) = tmp_path.glob(".venv/lib/*/site-packages")
+    (packages / "pip.py").touch()
+    (tmp_path / ".venv/.runtime").touch()
+    return tmp_path
+
+
+def planned_steps(clone):
+    environment = {"PATH": os.environ["PATH"]}
+    plan = subprocess.check_output(["make", "--dry-run", "run"], cwd=clone, env=environment, text=True, timeout=60)
+    return [step for step in INSTALL_STEPS if step in plan]
+
+
+def test_working_environment_is_kept(clone):
+    assert planned_steps(clone) == []
+
+
+def test_installs_again_after_python_was_removed(clone):
+    python = clone / ".venv/bin/python"
+    python.unlink()
+    python.symlink_to(clone / "removed")
+
+    assert planned_steps(clone) == INSTALL_STEPS
+
+
+def test_installs_again_if_the_packages_belong_to_another_python(clone):
+    (packages,) = clone.glob(".venv/lib/python*")
+    packages.rename(packages.with_name("python3.10"))
+
+    assert planned_steps(clone) == INSTALL_STEPS
