@@ -53,7 +53,7 @@ x-settings: &settings
 
 services:
   postgres:
-    image: postgres:18
+    image: postgres:18-trixie # Another Debian release could sort text differently, which would invalidate indexes.
     restart: unless-stopped
     logging: *logging
     environment:
@@ -133,7 +133,7 @@ services:
     build: ops/prometheus
     restart: unless-stopped
     logging: *logging
-    command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.time=15d]
+    command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus]
     volumes: ["prometheus:/prometheus"]
     ports: ["127.0.0.1:9090:9090"]
     networks: [inner]
@@ -156,7 +156,7 @@ services:
     networks: [inner]
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    deploy: {resources: {limits: {cpus: "1", memory: 512M}}}
+    deploy: {resources: {limits: {cpus: "1", memory: 1G}}}
     healthcheck:
       test: [CMD, wget, --quiet, --spider, "http://127.0.0.1:3000/api/health"]
       interval: 5s

@@ -32,3 +32,7 @@ updates:
     schedule: {interval: monthly}
     groups:
       monitoring: {patterns: ["*"]}
+    ignore:
+      # Stay on a long-term support release.
+      - dependency-name: prom/prometheus
+        update-types: ["version-update:semver-major", "version-update:semver-minor"]

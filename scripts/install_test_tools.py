@@ -39,7 +39,7 @@ DEBIAN_PACKAGES = (
     "redis-server",
     "ruby",
 )
-# The parts of the `python:3.11-slim-bookworm` image that the Dockerfile and Relay use.
+# The parts of the `python` base image that the Dockerfile and Relay use.
 BASE_IMAGE_PACKAGES = (
     "base-files",
     "base-passwd",
@@ -173,25 +173,34 @@ def extract_packages(directory: Path, target: Path) -> None:
         list(pool.map(lambda archive: run("dpkg-deb", "--extract", archive, target), directory.glob("*.deb")))
 
 
-def unpack_debian(packages: Sequence[str], target: Path, installed: str = "/var/lib/dpkg/status") -> None:
+def release_options(apt: Sequence[str], release: str, scratch: str) -> list[str]:
+    """Return the options that make `apt` read only this Debian release, from this machine's mirror."""
+    mirrors = run(*apt, "indextargets", "--no-release-info", "--format", "$(REPO_URI)", "Release: bookworm").split()
+    if not mirrors:
+        raise DownloadError("This machine has no package source for Debian 12.")
+    sources = Path(scratch, "sources.list")
+    sources.write_text(f"deb [signed-by={DEBIAN_KEYRING}] {mirrors[0]} {release} main\n")
+    return [f"-oDir::Etc::sourcelist={sources}", "-oDir::Etc::sourceparts=-"]
+
+
+def unpack_debian(
+    packages: Sequence[str], target: Path, installed: str = "/var/lib/dpkg/status", release: str | None = None
+) -> None:
     """Unpack the packages, and their dependencies that `installed` does not list, as they would be under `/`."""
     with tempfile.TemporaryDirectory() as scratch:
         apt = private_apt(scratch, installed)
+        if release is not None:
+            apt += release_options(apt, release, scratch)
         run(*apt, "update")
         run(*apt, "install", "--download-only", "--yes", "--no-install-recommends", *packages)
         extract_packages(Path(scratch, "cache/archives"), target)
 
 
 def unpack_from_release(release: str, packages: Sequence[str], target: Path) -> None:
-    """Unpack packages of another Debian release from this machine's mirror, without their dependencies."""
+    """Unpack packages of another Debian release, without their dependencies."""
     with tempfile.TemporaryDirectory() as scratch:
         apt = private_apt(scratch, os.devnull)
-        mirrors = run(*apt, "indextargets", "--no-release-info", "--format", "$(REPO_URI)", "Release: bookworm").split()
-        if not mirrors:
-            raise DownloadError("This machine has no package source for Debian 12.")
-        sources = Path(scratch, "sources.list")
-        sources.write_text(f"deb [signed-by={DEBIAN_KEYRING}] {mirrors[0]} {release} main\n")
-        apt += [f"-oDir::Etc::sourcelist={sources}", "-oDir::Etc::sourceparts=-"]
+        apt += release_options(apt, release, scratch)
         run(*apt, "update")
         run("env", "--chdir", scratch, *apt, "download", *packages)
         extract_packages(Path(scratch), target)
@@ -236,14 +245,35 @@ def download_wheels(target: Path) -> None:
             run(sys.executable, "-m", "pip", "download", "--only-binary=:all:", "--dest", target / "oldest", *bounds)
 
 
+def read_current(path: str) -> str:
+    return (ROOT / path).read_text()
+
+
+def read_previous(path: str) -> str:
+    """Read a file of the previous release."""
+    from tests.support.releases import PREVIOUS  # noqa: PLC0415 - it needs the development tools
+
+    return run("git", "-C", ROOT, "show", f"{PREVIOUS.commit}:{path}")
+
+
+def base_image(dockerfile: str) -> tuple[str, str]:
+    """Return the Python version and the Debian release of a Dockerfile's base image."""
+    ((python, release),) = re.findall(r"^ARG PYTHON=python:([\d.]+)-slim-(\w+)$", dockerfile, re.MULTILINE)
+    return python, release
+
+
 def install_engine(target: Path) -> None:
-    """Install Docker, and in `base` one root file system for the stand-ins of all base images."""
+    """Install Docker, and the root file systems for the stand-ins of the base images.
+
+    `previous-base` is for the previous release's Python image, and `base` is for all the others.
+    """
     base = target / "base"
     (base / "opt").mkdir(parents=True)
     with ThreadPoolExecutor() as pool:
         steps = [
             pool.submit(install_docker, target),
-            pool.submit(install_python_root, base),
+            pool.submit(install_python_root, read_current("Dockerfile"), base),
+            pool.submit(install_python_root, read_previous("Dockerfile"), target / "previous-base"),
             pool.submit(unpack_from_release, ENGINE_RELEASE, ["busybox-static", "prometheus"], base),
             pool.submit(install_conda, ["postgresql=18"], base / "opt/postgresql", "/opt/postgresql"),
         ]
@@ -258,9 +288,11 @@ def install_docker(target: Path) -> None:
         (target / "usr/sbin" / name).symlink_to("xtables-legacy-multi")
 
 
-def install_python_root(target: Path) -> None:
+def install_python_root(dockerfile: str, target: Path) -> None:
     """Unpack a root file system that stands in for the Dockerfile's base image. Like that, it has no bytecode."""
-    unpack_debian(BASE_IMAGE_PACKAGES, target, installed=os.devnull)
+    _, release = base_image(dockerfile)
+    target.mkdir(exist_ok=True)
+    unpack_debian(BASE_IMAGE_PACKAGES, target, installed=os.devnull, release=release)
     for name in ("passwd", "group"):
         shutil.copy(target / f"usr/share/base-passwd/{name}.master", target / "etc" / name)
     for marker in target.glob("usr/lib/python3*/EXTERNALLY-MANAGED"):
@@ -269,16 +301,12 @@ def install_python_root(target: Path) -> None:
 
 def download_image_wheels(target: Path) -> None:
     """Download the wheels that the Dockerfile installs, in this version and in the previous release."""
-    from tests.support.releases import PREVIOUS  # noqa: PLC0415 - it needs the development tools
-
-    download = (sys.executable, "-m", "pip", "download", "--no-deps", "--only-binary=:all:", "--python-version=3.11")
-    paths = ("requirements.lock", "requirements/dev.lock")
-    current = [(ROOT / path).read_text() for path in paths]
-    previous = [run("git", "-C", ROOT, "show", f"{PREVIOUS.commit}:{path}") for path in paths]
-    for runtime_lock, development_lock in (current, previous):
-        pins = re.findall(r"^\S+==\S+", runtime_lock, re.MULTILINE)
-        pins += re.findall(r"^setuptools==\S+", development_lock, re.MULTILINE)
-        run(*download, "--dest", target, *pins)
+    download = (sys.executable, "-m", "pip", "download", "--no-deps", "--only-binary=:all:", "--dest", target)
+    for read in (read_current, read_previous):
+        python, _ = base_image(read("Dockerfile"))
+        pins = re.findall(r"^\S+==\S+", read("requirements.lock"), re.MULTILINE)
+        pins += re.findall(r"^setuptools==\S+", read("requirements/dev.lock"), re.MULTILINE)
+        run(*download, f"--python-version={python}", *pins)
 
 
 def install_kubernetes(target: Path) -> None:

@@ -16,7 +16,7 @@ postgresql:
   listen: 10.0.0.1:5432
   connect_address: 10.0.0.1:5432
   data_dir: /var/lib/postgresql/relay
-  bin_dir: /usr/lib/postgresql/15/bin
+  bin_dir: /usr/lib/postgresql/15/bin # Debian 13 has version 17.
 
 watchdog:
   # A kernel watchdog (modprobe softdog) reboots the machine if Patroni hangs.

@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from tests.ops.dashboard import expressions
 from tests.support.installation import WaitTimeout
 from tests.system.containers.clones import recipe
-from tests.system.containers.engine import wait_until
+from tests.system.containers.engine import USES_OWN_ENGINE, wait_until
 
 DEPLOYMENT = "docs/operations/deployment.md"
 # Prometheus must not scrape a Relay on the host. The images that are not named here get the project's name.
@@ -43,8 +43,10 @@ class Deployment:
 
     def shell(self, script):
         """Run a script in the clone, and return its output. Every command must succeed, even before `&&`."""
-        if "--build" in script:
+        if "build" in script:
             self._tag_images_by_id()
+        if not USES_OWN_ENGINE:  # The private engine reaches no registry.
+            script = script.replace("--pull", "--pull=false").replace("compose pull", "compose pull --policy=missing")
         strict = script.replace(" && ", "; ").replace(" &&\n", "\n")
         return self.engine.run("sh", "-ec", strict, directory=self.clone.directory, variables=self.variables).stdout
 

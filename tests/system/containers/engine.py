@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.tree import ROOT
+from scripts.install_test_tools import read_current, read_previous
 from tests.support.installation import eventually
 from tests.support.tools import downloaded
 
@@ -150,16 +150,18 @@ def private_engine(directory):
 
 
 def _build_stand_ins(engine, tools):
-    """Give each stand-in the tag that the project's files name."""
-    load = 'tar --create --directory "$1" . --directory "$2" image-wheels | docker import - stand-in-base'
-    engine.run(
-        "bash", "-o", "pipefail", "-c", load, "bash", tools / "base", downloaded("image-wheels").resolve().parent
-    )
-    for target, file, pattern in (
-        ("python", "Dockerfile", r"ARG PYTHON=(\S+)"),
-        ("postgres", "docker-compose.yml", r"image: (postgres:\S+)"),
-        ("prometheus", "ops/prometheus/Dockerfile", r"FROM (\S+)"),
-        ("grafana", "ops/grafana/Dockerfile", r"FROM (\S+)"),
-    ):
-        tag = re.search(pattern, (ROOT / file).read_text())[1]
-        engine.docker("build", f"--file={HERE}/stand_ins.Dockerfile", f"--target={target}", f"--tag={tag}", HERE)
+    """Give each stand-in the tags that the files of this version and of the previous release name."""
+    load = 'tar --create --directory "$1" . --directory "$2" image-wheels | docker import - "$3"'
+    wheels_parent = downloaded("image-wheels").resolve().parent
+    for root in ("base", "previous-base"):
+        engine.run("bash", "-o", "pipefail", "-c", load, "bash", tools / root, wheels_parent, f"stand-in-{root}")
+    for read, python_root in ((read_previous, "previous-base"), (read_current, "base")):
+        for target, root, file, pattern in (
+            ("python", python_root, "Dockerfile", r"ARG PYTHON=(\S+)"),
+            ("postgres", "base", "docker-compose.yml", r"image: (postgres:\S+)"),
+            ("prometheus", "base", "ops/prometheus/Dockerfile", r"FROM (\S+)"),
+            ("grafana", "base", "ops/grafana/Dockerfile", r"FROM (\S+)"),
+        ):
+            tag = re.search(pattern, read(file))[1]
+            options = (f"--build-arg=BASE=stand-in-{root}", f"--target={target}", f"--tag={tag}")
+            engine.docker("build", f"--file={HERE}/stand_ins.Dockerfile", *options, HERE)

@@ -1,7 +1,11 @@
 # Stand-ins for the base images, for an engine that cannot reach a registry. Each has the real image's user and paths.
 # `stand-in-base` has Debian's Python and Prometheus, conda-forge's PostgreSQL, and the wheels of the lock files.
-FROM stand-in-base AS python
+# `stand-in-previous-base` has only the wheels, and the Debian and Python of the previous release's image.
+ARG BASE=stand-in-base
+FROM ${BASE} AS python
 ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin PIP_NO_INDEX=1 PIP_FIND_LINKS=/image-wheels PIP_IGNORE_INSTALLED=1
+# pip needs this bundle. The packages were only unpacked, so nothing has created it.
+RUN cat /usr/share/ca-certificates/mozilla/*.crt > /etc/ssl/certs/ca-certificates.crt
 
 FROM python AS postgres
 RUN useradd --uid 999 postgres && install -d -o postgres /var/lib/postgresql
