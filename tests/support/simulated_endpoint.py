@@ -108,6 +108,7 @@ class SimulatedEndpoint:
             generation_attempt=claimed.generation_attempt,
             free_attempts=claimed.free_attempts,
             has_recent_success=claimed.has_recent_success,
+            is_singled_out=claimed.is_singled_out,
             draw=0.999,  # The longest schedule comes closest to disabling the endpoint.
             now=claimed.claimed_at,
             rules=StatusRules(retry_on),
@@ -116,6 +117,7 @@ class SimulatedEndpoint:
         match decision.verdict:
             case Retry(delay_seconds=delay):
                 move, fields = DeliveryTransition.RETRY, {"delay_seconds": delay}
+                fields["reason"] = str(result.status_code or result.error_class)
             case MoveToDeadLetters(dead_reason=reason):
                 move, fields = DeliveryTransition.DEAD_LETTER, {"dead_reason": reason}
             case _:

@@ -163,6 +163,7 @@ class Executor:
             cut_short_tries=claimed.cut_short_tries,
             free_attempts=claimed.free_attempts,
             has_recent_success=claimed.has_recent_success,
+            is_singled_out=claimed.is_singled_out,
             draw=self._runtime.draw(),
             now=_database_time(delivery, now),
             rules=delivery.status_rules,

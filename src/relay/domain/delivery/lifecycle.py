@@ -163,6 +163,8 @@ class ClaimedDelivery(NamedTuple):
     free_attempts: int = 0
     # Whether the endpoint has recently accepted an event. It is not checked for a first attempt.
     has_recent_success: bool = False
+    # Whether the receiver seems to throttle this event, and not the whole endpoint. See the SQL function of this name.
+    is_singled_out: bool = False
 
 
 def delivery_seconds(receipt_id: UUID, scheduled_for: datetime | None, acked_at: datetime) -> float:

@@ -40,7 +40,8 @@ attempt, because it may have been sent, but it counts toward a separate limit: s
 
 A 429 is flow control, and puts the endpoint on hold: nothing is sent to it for a while. As long as the endpoint accepts
 other events, a throttled attempt is free, which means that it does not count toward the retry policy. Relay cannot tell
-why an event is throttled, so a delivery gets at most `MAX_FREE_ATTEMPTS` free attempts.
+why an event is throttled, so a delivery gets at most `MAX_FREE_ATTEMPTS` free attempts. If the receiver throttles only
+some events, their retries wait alone, without a hold. A chat platform's throttling always holds the endpoint.
 
 A transport can mark a failure with `SendResult.spares_endpoint`. It is retried as usual, but does not count toward the
 circuit breaker.
@@ -70,6 +71,9 @@ from relay.domain.open_enum import OpenEnum
 RETRY_AFTER_CAP_SECONDS = 3600.0
 
 MAX_FREE_ATTEMPTS = 100
+
+MAX_FREE_HOLDS = 3
+"""How many of a delivery's free attempts may hold its endpoint, even if the receiver also has a quota."""
 
 HOLD_CAP_SECONDS = 60.0
 """Maximum time to pause sending to an endpoint after a 429 that has no valid `Retry-After`."""
@@ -363,6 +367,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     cut_short_tries: int = 0,
     free_attempts: int = 0,
     has_recent_success: bool = False,
+    is_singled_out: bool = False,
     rules: StatusRules = DEFAULT_STATUS_RULES,
 ) -> Decision:
     """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
@@ -374,6 +379,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     - `cut_short_tries`: how many of those tries may have reached the endpoint.
     - `free_attempts`: how many of this generation's earlier attempts did not count.
     - `has_recent_success`: whether the endpoint has recently accepted another event.
+    - `is_singled_out`: whether the receiver seems to throttle this event, and not the whole endpoint.
     """
     if success := decide_success(result, ack, rules):
         return success
@@ -402,7 +408,9 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
             retry, failed_attempt=generation_attempt, draw=draw, retry_after=requested_delay
         )
         verdict = _retry_or_exhaust(delay, classification.reason)
-    hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
+    is_event_throttled = is_singled_out or (is_flow_control and free_attempts >= MAX_FREE_HOLDS)
+    waits_alone = is_event_throttled and result.platform_status is None
+    hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED and not waits_alone else 0.0
     endpoint_feedback = _feedback(classification, hold_seconds=hold_seconds)
     if result.platform_status is PlatformStatus.THROTTLED_GLOBALLY:
         endpoint_feedback = EndpointFeedback(responded=True, hold_seconds=hold_seconds, is_global_hold=True)

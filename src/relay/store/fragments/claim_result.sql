@@ -7,6 +7,7 @@ select reported.*,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        d.internal_failures, d.cut_short_tries, d.free_attempts,
        case when d.generation_attempts > 1 then has_recent_success(d.endpoint_id) end as has_recent_success,
+       case when d.generation_attempts > 1 then is_singled_out(d.id) end as is_singled_out,
        d.scheduled_for, d.owed_by::xid as queued_by, event.*,
        (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid

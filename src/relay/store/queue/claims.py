@@ -416,4 +416,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row.get("scheduled_for"),
         row.get("free_attempts") or 0,
         row.get("has_recent_success") or False,
+        row.get("is_singled_out") or False,
     )

@@ -23,7 +23,7 @@ import msgspec
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.delivery.request import OutboundRequest, PlatformStatus, SendResult
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
@@ -275,4 +275,6 @@ class ChatDestination:
     def read(self, result: SendResult) -> SendResult:
         if result.status_code is None:
             return result
+        if result.status_code == 429:
+            result = result._replace(platform_status=PlatformStatus.THROTTLED)
         return self.redactor.redact(self.driver.interpret(result, self.base_url))
