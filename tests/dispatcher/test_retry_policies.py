@@ -133,6 +133,23 @@ async def test_429_uses_no_retry_after_a_recent_success(harness: DispatchHarness
     assert (delivery.status, delivery.attempts) == (DeliveryStatus.DELIVERED, 6)
 
 
+async def test_repeated_429_does_not_hold_an_endpoint_that_accepts_other_events(harness: DispatchHarness) -> None:
+    throttled = THROTTLED.replace(b"Content", b"Retry-After: 3600\r\nContent")
+    with ScriptedServer(responding(throttled, OK, throttled, OK)) as server:
+        endpoint = await harness.endpoint(server.url())
+        async with harness.dispatching():
+            await harness.event(endpoint)
+            await until_attempts(harness, 1)
+            await harness.execute("update endpoint_state set held_until = now()")
+            await harness.event(endpoint)
+            await until_attempts(harness, 2)
+            await harness.execute("update deliveries set due_at = now() where status = 'pending'")
+            await until_attempts(harness, 3)
+            receipt = await harness.event(endpoint)
+            await until_attempts(harness, 4)
+    assert (await harness.delivery(receipt)).status is DeliveryStatus.DELIVERED
+
+
 async def test_429s_stay_uncounted_after_the_last_success_has_aged(harness: DispatchHarness) -> None:
     retry = {"max_attempts": 3, "base_seconds": 3600.0, "max_seconds": 3600.0, "window_seconds": 86_400.0}
     with ScriptedServer(responding(*[THROTTLED] * 3, SERVER_ERROR, OK)) as server:

@@ -81,6 +81,7 @@ from relay.store.history.export import ExportReader
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
+from relay.store.maintenance.clock import ClockWatch
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
@@ -169,8 +170,9 @@ async def run_gateway(
             await publish_settings(pools.checks, Process.GATEWAY, work)
             await _warn_of_unused_standbys(pools)
             await warm_up_gateway(pools.appends)
+            watch = ClockWatch(pools.checks, emit)
             clocks = monitor_clock_skew(
-                HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
+                HealthStore(pools.checks), watch, runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
             )
             telemetry = telemetry_tasks(work.log_writer, spans, stats, runtime, emit)
             conversion = convert_credentials(pools.api, vault, runtime)

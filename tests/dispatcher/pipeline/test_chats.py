@@ -216,6 +216,17 @@ async def test_retry_after_in_body_holds_endpoint(
     assert {view.held_reason for view in views} == {"retry_after"}
 
 
+async def test_429_of_an_often_throttled_message_holds_endpoint(harness: DispatchHarness, receiver: Receiver) -> None:
+    url, secret = TELEGRAM
+    receipt = await harness.event(await harness.chat(url, secret=secret))
+    await harness.execute("update deliveries set attempts = 9, generation_attempts = 1, free_attempts = 8")
+    await harness.execute("update endpoint_state set last_success_at = now()")
+    configure_chat(receiver, f"{CONTROL[url]}?error=too_many&retry_after=600")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        await harness.until(lambda: attempts(harness) == 1)
+    assert (await harness.delivery(receipt)).held_reason == "retry_after"
+
+
 SHARED_TOKEN_CASES = [
     (TELEGRAM, "too_many", ("telegram://-1002", BOT), ("telegram://-1003", f"{BOT}x")),
     (DISCORD, "rate_limited", ("discord://4711", HOOK), ("discord://4712", f"{HOOK}x")),

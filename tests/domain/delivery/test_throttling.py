@@ -61,3 +61,24 @@ def test_receiver_that_accepts_nothing_ends_the_delivery():
 
 def test_single_attempt_is_not_repeated():
     assert count_attempts(repeat(THROTTLED, 200), replace(DEFAULT, max_attempts=1)) == 1
+
+
+@pytest.mark.parametrize(
+    ("platform_status", "facts", "hold_seconds"),
+    [
+        (None, {}, 60),
+        (None, {"is_singled_out": True}, 0),
+        (None, {"has_recent_success": True, "free_attempts": 2}, 60),
+        (None, {"has_recent_success": True, "free_attempts": 3}, 0),
+        (None, {"has_recent_success": True, "free_attempts": 100}, 0),
+        (None, {"free_attempts": 3}, 60),
+        (PlatformStatus.THROTTLED, {"is_singled_out": True}, 60),
+        (PlatformStatus.THROTTLED_GLOBALLY, {"has_recent_success": True, "free_attempts": 3}, 60),
+    ],
+)
+def test_event_that_is_always_throttled_waits_alone(platform_status, facts, hold_seconds):
+    result = SendResult(429, headers=(("retry-after", "60"),), platform_status=platform_status)
+    now = datetime(2030, 1, 1, tzinfo=UTC)
+    decision = decide(result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=2, draw=0, now=now, **facts)
+    assert decision.endpoint_feedback.hold_seconds == hold_seconds
+    assert decision.verdict.delay_seconds >= 60

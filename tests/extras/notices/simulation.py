@@ -161,4 +161,4 @@ class Simulation:
             notice = json.loads(claimed.payload)
             self.heard[name].append(Heard(self.hour, notice["kind"], notice["text"]))
         record = endpoint.attempt(claimed)
-        return record if record.status_code == 200 else record._replace(reason="failed")
+        return record if record.status_code in (200, 429) else record._replace(reason="failed")

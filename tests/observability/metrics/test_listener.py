@@ -21,6 +21,7 @@ from tests.support.attempt_facts import attempt, ref
 
 NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
     {
+        t.ClockSetBack,
         t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
         t.QuorumLost,  # The failed events are counted individually.
         t.QuorumRegained,

@@ -5,7 +5,6 @@ from collections import Counter
 
 import pytest
 
-from relay.domain.delivery.request import SendResult
 from tests.extras.notices.simulation import advancing_server
 from tests.gateway.api import harness as harness_module
 from tests.gateway.api.harness import Harness, Resources, new_id, open_sandboxes

@@ -17,6 +17,7 @@ with Path(os.environ["CLOCK_OFFSET_FILE"]).open("rb") as _file:
     _OFFSET = memoryview(mmap.mmap(_file.fileno(), 0, access=mmap.ACCESS_READ)).cast("q")
 _PRELOAD = {"LD_PRELOAD": os.environ["CLOCK_LIBRARY"], "CLOCK_OFFSET_FILE": os.environ["CLOCK_OFFSET_FILE"]}
 _real_time = time.time
+_largest_offset = [0]
 
 
 class _Popen(subprocess.Popen):
@@ -27,7 +28,9 @@ class _Popen(subprocess.Popen):
 
 
 def _monotonic():
-    return time.monotonic() + _OFFSET[0]
+    """Follow the largest offset so far, because setting the clock back does not affect a monotonic clock."""
+    _largest_offset[0] = max(_largest_offset[0], _OFFSET[0])
+    return time.monotonic() + _largest_offset[0]
 
 
 async def _sleep(seconds):

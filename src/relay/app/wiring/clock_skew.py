@@ -14,25 +14,28 @@ from relay.domain.clock_skew import seconds_ahead
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import ClockCompared, Listener
 from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance.clock import ClockWatch
 from relay.store.maintenance.health import HealthStore
 
 
 @asynccontextmanager
 async def monitor_clock_skew(
-    health: HealthStore, runtime: Runtime, *, interval_seconds: float, emit: Listener
+    health: HealthStore, clock: ClockWatch, runtime: Runtime, *, interval_seconds: float, emit: Listener
 ) -> AsyncIterator[None]:
-    """Periodically emit how far this machine's clock is ahead of the database's."""
-    async with background_task(_compare(health, runtime, interval_seconds, emit), name="comparing clocks"):
+    """Periodically emit how far this machine's clock is ahead of the database's, and watch that one for steps."""
+    async with background_task(_compare(health, clock, runtime, interval_seconds, emit), name="comparing clocks"):
         yield
 
 
-async def _compare(health: HealthStore, runtime: Runtime, interval_seconds: float, emit: Listener) -> None:
+async def _compare(
+    health: HealthStore, clock: ClockWatch, runtime: Runtime, interval_seconds: float, emit: Listener
+) -> None:
     while True:
         sent_at = runtime.now()
         try:
             database_time = await health.current_time()
+            emit(ClockCompared(seconds_ahead(sent_at, database_time, runtime.now())))
+            await clock.observe(database_time)
         except StoreUnavailable:
             pass  # Readiness checks and appends report the outage. The last measurement is kept.
-        else:
-            emit(ClockCompared(seconds_ahead(sent_at, database_time, runtime.now())))
         await runtime.sleep(interval_seconds)

@@ -1,4 +1,4 @@
-"""Record that this dispatcher is alive, for the gateways' readiness checks, and measure clock skew."""
+"""Record that this dispatcher is alive, for the gateways' readiness checks, and watch the clocks."""
 
 from __future__ import annotations
 
@@ -10,11 +10,13 @@ from relay.domain.clock_skew import seconds_ahead
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import ClockCompared, Listener
 from relay.store.maintenance import health
+from relay.store.maintenance.clock import ClockWatch
 from relay.store.maintenance.health import HealthStore
 
 
 async def send_heartbeat(
     store: HealthStore,
+    clock: ClockWatch,
     process: UUID,
     on_dispatcher_count: Callable[[int], None] | None,
     runtime: Runtime,
@@ -26,4 +28,5 @@ async def send_heartbeat(
     emit(ClockCompared(seconds_ahead(sent_at, database_time, runtime.now())))
     if on_dispatcher_count is not None:
         on_dispatcher_count(await store.present(health.DISPATCHER))
-    return Round()
+    await clock.observe(database_time)
+    return Round(has_more=await clock.shift())

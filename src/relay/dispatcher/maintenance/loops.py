@@ -30,6 +30,7 @@ from relay.process.supervisor import LoopBody
 from relay.store.disk.reclaim import SpaceReclaimer
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
+from relay.store.maintenance.clock import ClockWatch
 from relay.store.maintenance.pending_work import PendingWork
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
@@ -96,7 +97,8 @@ class Maintenance:
     ) -> Iterator[MaintenanceLoop]:
         stores, config, runtime, emit = self._stores, self._config, self._runtime, self._emit
 
-        step = partial(send_heartbeat, stores.health, process, on_dispatcher_count, runtime, emit)
+        clock = ClockWatch(stores.housekeeping, emit)
+        step = partial(send_heartbeat, stores.health, clock, process, on_dispatcher_count, runtime, emit)
         yield MaintenanceLoop(Loop.HEARTBEAT, step, config.heartbeat_seconds)
 
         reap = reaper.Reaper(stores.queue, self._request_scan, is_recorder_stalled, emit)

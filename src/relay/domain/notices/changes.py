@@ -254,7 +254,9 @@ def _suspected_since(findings: Sequence[Finding], memory: Memory, now: datetime)
     """Return when each problem that needs confirmation was first found."""
     suspected = {}
     for finding in findings:
-        if finding.problem is not None and finding.problem.needs_confirmation:
+        problem = finding.problem
+        # A start in the future means that the clock was set back, so the problem's real age is unknown.
+        if problem is not None and (problem.needs_confirmation or problem.since > now + _READ_TIME):
             suspected[finding.key] = memory.suspected.get(finding.key, now)
     return suspected
 

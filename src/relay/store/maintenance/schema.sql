@@ -46,3 +46,19 @@ create table service_settings (
     kind text primary key,
     settings jsonb not null
 );
+
+-- The periods between backward steps of the database's clock: the current one, and any whose stored times have yet to
+-- be shifted. See functions/clock/.
+create table clock_periods (
+    number integer primary key,
+    read_at timestamptz not null,  -- The clock's latest reading in this period.
+    step interval,  -- How far the clock then went back. Null for the current period.
+    shifted_tables text[] not null default '{}',
+    reached jsonb  -- The key of the last row that the shift has handled in the next table.
+);
+
+create type clock_shift as (
+    step interval,
+    since timestamptz,  -- When the step happened at the earliest, by the new clock.
+    future timestamptz  -- Later times count as being in the future.
+);

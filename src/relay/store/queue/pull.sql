@@ -143,7 +143,10 @@ with held as materialized (
     join deliveries d on d.id = o.delivery and d.lease_token = o.token
     order by d.id for no key update of d
 )
-update deliveries d set lease_until = greatest(d.lease_until, now() + $4 * interval '1 second')
+update deliveries d
+-- If the clock was set back since the claim, add to the old end, which shift_times has yet to move.
+set lease_until = greatest(d.lease_until, case when d.claimed_at > now() + interval '2 minutes' then d.lease_until
+                                               else now() end + $4 * interval '1 second')
 from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token
   and d.id in (select h.id from held h where h.endpoint_id = $1 and h.lease_until > clock_timestamp())

@@ -44,7 +44,8 @@ select s.began, s.ended,
                            except
                            select l.pid from pg_locks l where l.relation = 'schema_backfills'::regclass)) as is_settling
 from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as ended,
-             max(p.enabled_at) + $3 * interval '1 second' as settled_at
+             -- Do not wait for a time from before the clock was set back.
+             max(p.enabled_at) filter (where p.enabled_at <= clock_timestamp()) + $3 * interval '1 second' as settled_at
       from periods_to_recover($1, $2) p) s;
 
 -- name: list_recovery_events

@@ -22,6 +22,7 @@ from relay.domain.telemetry.events.broker import BrokerEntriesDropped as BrokerE
 from relay.domain.telemetry.events.broker import BrokerModeChanged as BrokerModeChanged
 from relay.domain.telemetry.events.deliveries import AttemptsRecorded as AttemptsRecorded
 from relay.domain.telemetry.events.deliveries import ClockCompared as ClockCompared
+from relay.domain.telemetry.events.deliveries import ClockSetBack as ClockSetBack
 from relay.domain.telemetry.events.deliveries import ConcurrencySlotAwaited as ConcurrencySlotAwaited
 from relay.domain.telemetry.events.deliveries import DeadLettered as DeadLettered
 from relay.domain.telemetry.events.deliveries import DeferralsRecorded as DeferralsRecorded

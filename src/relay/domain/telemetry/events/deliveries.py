@@ -127,6 +127,13 @@ class ClockCompared(TelemetryEvent):
 
 
 @telemetry_event(WARNING)
+class ClockSetBack(TelemetryEvent):
+    """The database's clock was set back by at least `seconds`, so Relay shifts its own waits by as much."""
+
+    seconds: float
+
+
+@telemetry_event(WARNING)
 class LeasesLost(EndpointEvent):
     """Attempts finished after the dispatcher had lost its leases, so their results did not change the deliveries.
 

@@ -11,7 +11,8 @@ $$;
 -- Give a new delivery of a stored event the rest of the wait that the append would have given it.
 create or replace function plan_wait() returns trigger language plpgsql as $$ begin
     new.scheduled_for := coalesce(new.scheduled_for, (
-        select wait_ends_at(j.committed_at, (select e.delay_seconds from endpoints e where e.id = new.endpoint_id),
+        select wait_ends_at(least(j.committed_at, clock_timestamp()),
+                            (select e.delay_seconds from endpoints e where e.id = new.endpoint_id),
                             (select r.deliver_at from receipts r where r.id = new.receipt_id))
         from journal j
         where j.day = new.journal_day and j.receipt_id = new.receipt_id

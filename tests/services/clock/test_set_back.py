@@ -1,0 +1,270 @@
+"""After the clock is set back, each wait keeps its remaining length."""
+
+import asyncio
+from datetime import timedelta
+
+import pytest
+
+from relay.domain.delivery.request import ErrorClass, SendResult
+from relay.store.maintenance.clock import ClockWatch
+from tests.support.pull import Consumer
+
+HOUR = 3600
+BUSY_FOR_AN_HOUR = SendResult(503, headers=(("retry-after", "3000"),))  # Jitter adds ten minutes to the retry.
+THROTTLED_FOR_AN_HOUR = BUSY_FOR_AN_HOUR._replace(status_code=429)
+
+
+@pytest.fixture(autouse=True)
+def nine_hours_ahead(sim):
+    sim.skip_to(9)
+
+
+async def start_process(sim, emit=lambda _event: None):
+    watch = ClockWatch(sim.harness.database, emit)
+    await watch.observe(await sim.harness.health.current_time())
+    return watch
+
+
+async def set_back(sim, hours=9):
+    await start_process(sim)
+    sim.skip_to(sim.hour - hours)
+
+
+async def shift(sim, emit=lambda _event: None):
+    watch = await start_process(sim, emit)
+    while await watch.shift(batch=100):
+        pass
+
+
+async def correct(sim, hours=9):
+    await set_back(sim, hours)
+    await shift(sim)
+
+
+async def minutes_until(sim, column="due_at", table="deliveries"):
+    """Return the future times in a column, rounded to five minutes."""
+    rows = await sim.harness.sql(f"select {column} - now() from {table} where {column} > now() order by 1")  # noqa: S608 - fixed names
+    return [5 * round(wait / timedelta(minutes=5)) for (wait,) in rows]
+
+
+async def add_retries(sim, count):
+    for _ in range(count):
+        await sim.post("bad")
+        await sim.wait()
+
+
+@pytest.fixture
+async def app(sim):
+    await sim.add_app()
+    sim.app.bad_status = BUSY_FOR_AN_HOUR
+    return sim.app
+
+
+@pytest.mark.parametrize(("hours", "ordering"), [(0.2, "none"), (9, "endpoint"), (365 * 24, "none")])
+async def test_backlog_goes_on(sim, hours, ordering):
+    sim.skip_to(hours)
+    await sim.add_app(ordering=ordering)
+    await sim.post()
+    await sim.wait()
+    await sim.harness.post_batch(5)
+    await sim.harness.sql("select from advance_order_keys(100, '')")
+    await correct(sim, hours)
+    await sim.post()
+    await sim.wait(1)
+    assert await sim.app.outcomes() == {"delivered": 7}
+
+
+@pytest.mark.parametrize("outage", [ErrorClass.CONNECT_REFUSED, 429])
+async def test_blocked_endpoint_goes_on(sim, app, outage):
+    app.outage = outage
+    await sim.harness.post_batch(10)
+    await sim.wait()
+    app.outage = None
+    await correct(sim)
+    await sim.post()
+    await sim.wait(2, 2)
+    assert await app.outcomes() == {"delivered": 11}
+
+
+@pytest.mark.usefixtures("app")
+async def test_small_step_is_ignored(sim):
+    await add_retries(sim, 1)
+    await correct(sim, 4.5 / 60)
+    assert await minutes_until(sim) == [65]
+
+
+@pytest.mark.usefixtures("app")
+async def test_several_processes_shift_once(sim):
+    await add_retries(sim, 2)
+    await sim.wait(20)
+    await set_back(sim, 0.25)
+    steps = []
+    await asyncio.gather(*(shift(sim, steps.append) for _ in range(3)))
+    assert len(steps) == 1
+    assert await minutes_until(sim) == [40, 40]
+
+
+@pytest.mark.usefixtures("app")
+@pytest.mark.parametrize("second_step", [0, 0.25, 5])
+async def test_interrupted_shift_continues(sim, second_step):
+    await add_retries(sim, 3)
+    await set_back(sim, 0.5)
+    crashing = await start_process(sim)
+    while await minutes_until(sim) != [60, 90, 90]:
+        assert await crashing.shift(batch=1)
+    await add_retries(sim, 1)
+    await correct(sim, second_step)
+    assert await minutes_until(sim) == [60] * 4
+
+
+@pytest.mark.usefixtures("app")
+async def test_locked_delivery_is_not_skipped(sim):
+    await add_retries(sim, 1)
+    await set_back(sim)
+    watch = await start_process(sim)
+    async with sim.harness.database.transaction() as connection:
+        await connection.execute("select from deliveries for update")
+        before, progress = None, []
+        while progress != before:
+            assert await watch.shift()
+            before, progress = progress, await sim.harness.sql("select * from clock_periods order by number")
+    await shift(sim)
+    assert await minutes_until(sim) == [60]
+
+
+@pytest.mark.parametrize("moment", ["before the claim", "during the attempt", "after the attempt"])
+async def test_retry_after_keeps_its_length(sim, app, moment):
+    app.outage = THROTTLED_FOR_AN_HOUR
+    if moment == "before the claim":
+        await set_back(sim)
+    await sim.post()
+    claimed = await sim.harness.claim()
+    if moment == "during the attempt":
+        await set_back(sim)
+    await sim.harness.queue.record([app.attempt(claimed)])
+    if moment == "after the attempt":
+        await set_back(sim)
+    await shift(sim)
+    assert await minutes_until(sim) == [60]
+    assert await minutes_until(sim, "held_until", "endpoint_state") == [50]
+
+
+@pytest.mark.usefixtures("app")
+async def test_lease_of_a_dead_process_ends_on_time(sim):
+    await sim.post()
+    await sim.harness.claim()
+    await correct(sim)
+    assert await sim.harness.queue.reap(batch=10) == 0
+    await sim.wait(2)
+    assert await sim.harness.queue.reap(batch=10) == 1
+
+
+async def test_pull_consumer_keeps_its_leases(sim):
+    consumer = await Consumer.create(sim.harness)
+    await sim.harness.post_batch(2)
+    extended, _ = await consumer.receive(visibility_seconds=600)
+    await sim.post()
+    await set_back(sim)
+    await consumer.settle("extend", extended, visibility_seconds=1800)
+    await sim.post()
+    assert len(await consumer.receive(visibility_seconds=1200)) == 1
+    await shift(sim)
+    assert await minutes_until(sim, "lease_until") == [10, 20, 40]
+    assert len(await consumer.receive()) == 1
+
+
+@pytest.mark.parametrize("options", [{}, {"ordering": "key", "latest_only": True}])
+async def test_scheduled_event_is_not_early_but_a_delay_moves(sim, options):
+    await sim.add_app(delay_seconds=1800, **options)
+    deliver_at = sim.clock.runtime().now() + timedelta(hours=1)
+    await sim.harness.post_event(relay_deliver_at=deliver_at.isoformat())
+    await sim.post()
+    await sim.wait(10)
+    await set_back(sim)
+    await sim.harness.post_event()
+    await shift(sim)
+    assert await minutes_until(sim, "scheduled_for") == [20, 30, 590]
+    await sim.wait(15)
+    assert await sim.app.outcomes() == {"pending": 3}
+    await sim.wait(570)
+    assert await sim.app.outcomes() == {"delivered": 2, "pending": 1}
+    await sim.wait(10)
+    assert await sim.app.outcomes() == {"delivered": 3}
+
+
+@pytest.mark.usefixtures("app")
+async def test_job_goes_on(sim):
+    await sim.harness.sql("insert into order_changes (endpoint_id, tenant) select id, tenant from endpoints")
+    await correct(sim)
+    await sim.wait(1)
+    assert await sim.harness.sql("select from order_changes where next_step_at <= now()")
+
+
+async def test_notices_go_on(sim, app):
+    await sim.start()
+    app.outage = ErrorClass.CONNECT_REFUSED
+    await sim.harness.post_batch(3)
+    await sim.wait(5, 10, 10, 60)
+    assert [notice.kind for notice in sim.heard["team"]] == ["endpoint_failing"]
+    await correct(sim)
+    assert await sim.harness.sql(
+        "select from email_recipients, jsonb_path_query(memory, '$.reports.*.sent_at') sent"
+        " where (sent #>> '{}')::timestamptz < now() + interval '5 minutes'"
+    )
+    app.outage = None
+    await sim.wait(3, 2)
+    assert [notice.kind for notice in sim.heard["team"]] == ["endpoint_failing", "endpoint_recovered"]
+
+
+async def test_dead_letter_with_a_future_time_is_reported_and_resent(sim, app):
+    await sim.start()
+    app.bad_status = 400
+    await add_retries(sim, 1)
+    await correct(sim)
+    await sim.wait(1, 61)
+    assert [notice.kind for notice in sim.heard["team"]] == ["dead_letters"]
+    app.bad_status = 200
+    await sim.call("POST", "/v1/dead-letters/redrive", {})
+    await sim.wait(1)
+    assert await app.outcomes() == {"delivered": 3}  # With the two notices.
+
+
+async def test_source_that_falls_silent_is_reported(sim):
+    await sim.start()
+    await sim.add_vendor()
+    await sim.harness.sql("update sources set expect_every_seconds = $1 where name = 'shop'", HOUR)
+    await sim.post()
+    await correct(sim)
+    await sim.wait(65)
+    assert [notice.kind for notice in sim.heard["team"]] == ["source_silent"]
+
+
+@pytest.mark.usefixtures("app")
+async def test_rate_limit_of_a_tenant_refills(sim):
+    await sim.harness.sql("insert into event_buckets values ('acct_default', 0, now())")
+    await correct(sim)
+    await sim.wait(1)
+    assert await minutes_until(sim, "refilled_at", "event_buckets") == []
+
+
+UNSHIFTED_TIMES = """
+select c.relname, a.attname from pg_attribute a
+join pg_class c on c.oid = a.attrelid and c.relname in (select name from table_policies())
+left join times_to_shift() s on s.name = c.relname
+where a.atttypid = 'timestamptz'::regtype and (a.attname = any (s.times) or s.special ? a.attname) is not true
+"""
+HISTORY = """
+acked_at applied_at at canceled_at closed_at committed_at created_at dead_at disabled_at discarded_at enabled_at
+erased_at finished_at last_used_at made_at measured_at minute pruned_at read_at received_at redriven_at removed_at
+repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at swept_at
+taken_over_at unrouted_at updated_at verified_at void_at withdrawn_at
+"""
+CHOSEN_OR_PROMISED = "deadline deliver_at expires_at previous_secret_expires_at since until"
+
+
+async def test_every_stored_time_is_shifted_or_kept_for_a_reason(sim):
+    kept = {*HISTORY.split(), *CHOSEN_OR_PROMISED.split()}
+    rows = await sim.harness.sql(UNSHIFTED_TIMES)
+    # The backup schedule checks its own times. Nothing reads `replays.due_at`.
+    undecided = {f"{table}.{column}" for table, column in rows if column not in kept and table != "backup_status"}
+    assert undecided <= {"replays.due_at"}
