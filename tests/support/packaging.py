@@ -16,12 +16,13 @@ def _git(repository, *arguments):
 
 
 def create_repository(path):
-    """Commit everything that a build needs to a new Git repository, and return its path."""
+    """Commit everything that an installation needs to a new Git repository, and return its path."""
     for name in ("src", "ops", "clients/python/src"):
         shutil.copytree(ROOT / name, path / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__", "*-info"))
     for name in ("pyproject.toml", "setup.py", "MANIFEST.in", "README.md", "LICENSE", "docs/operations.md"):
         (path / name).parent.mkdir(exist_ok=True)
         shutil.copy(ROOT / name, path / name)
+    shutil.copy(ROOT / "requirements.lock", path)
     _git(path, "init", "--quiet")
     _git(path, "add", ".")
     _git(path, "commit", "--quiet", "--no-gpg-sign", "--message=Test")
