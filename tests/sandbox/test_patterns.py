@@ -1,6 +1,7 @@
 """Patterns give JavaScript's results, those that 0.6.0 stored keep working, and a refusal gives its reason."""
 
 import json
+import string
 import subprocess
 
 import pytest
@@ -58,6 +59,18 @@ def test_patterns_give_the_results_of_node():
         assert matches(pattern, TEXTS) == expected, pattern
         beside_a_lookahead = compiled({"allOf": [{"pattern": "(?!~)"}, {"pattern": pattern}]})
         assert [beside_a_lookahead.is_valid(text) for text in TEXTS] == expected, pattern
+
+
+def test_escaped_punctuation_is_literal_as_in_node():
+    patterns = [r"^\<.+@.+\>$", r"^\\<$", r"^\\\<$", r"^[\<-\>]$", r"^\<?a\>*$", r"\ba\>", r"(?<=\<)a", r"^(\<)\1$"]
+    for character in string.punctuation:
+        patterns += [rf"^\{character}$", rf"^[^\{character}]$"]
+    patterns += [f"(?!~~){pattern}" for pattern in patterns]
+    texts = [*string.punctuation, "<1@example.org>", "1@example.org", "\\<", "a", "<a>", "<<"]
+    without_unicode_flag = MATCH_IN_NODE.replace(', "u"', "")  # That flag rejects most of these escapes.
+    output = subprocess.check_output([node(), "-e", without_unicode_flag, json.dumps([patterns, texts])])
+    for pattern, expected in zip(patterns, json.loads(output), strict=True):
+        assert matches(pattern, texts) == expected, pattern
 
 
 @pytest.mark.parametrize("dialect", [None, DRAFT_07], ids=["2020-12", "draft-07"])

@@ -31,6 +31,11 @@ def test_refused_pattern_gets_the_form_of_0_6_0():
     assert as_in_version_0_6(r"\cJ(?!x).[\<]") == r"(?=)(?-x)\x0a(?!x).[\<]"
 
 
+def test_escaped_angle_brackets_are_literal():
+    assert without_rust_syntax(r"\<[\>]\\<") == r"\x3c[\x3e]\\<"
+    assert without_rust_syntax(r"(?!x)\<[\>]") == r"(?!x)\x3c[\>]"
+
+
 def test_lookarounds_and_backreferences_backtrack():
     assert all(map(backtracks, ["(?=a)", "(?<!a)", r"(a)\1", r"(?<n>a)\k<n>"]))
     assert not backtracks("(?<n>a)(?:b)")

@@ -32,8 +32,12 @@ _TOKEN = re.compile(
 
 _COMMENT_OR_TOKEN = re.compile(r"\#[^\n]* |" + _TOKEN.pattern, _TOKEN.flags)
 _LEADING_BRACKET = re.compile(r"\]-?")
-# A class that starts with `]`, or the flag `s` or `x`.
-_RUST_SYNTAX_HINT = re.compile(r"\[\^?\]|\(\?[a-zA-Z]*[sx]")
+# A class that starts with `]`, the flag `s` or `x`, or an escaped angle bracket.
+_RUST_SYNTAX_HINT = re.compile(r"\[\^?\]|\(\?[a-zA-Z]*[sx]|\\[<>]")
+
+_ESCAPE = re.compile(r"\\.", re.DOTALL)
+_ANGLE_BRACKETS = {r"\<": r"\x3c", r"\>": r"\x3e"}
+"""JavaScript reads these escapes as brackets, and Rust as the start and end of a word."""
 
 _UNTRANSLATED_PREFIX = "(?=)(?-x)"
 """A prefix that turns off the compiler's translation, without changing what the pattern matches.
@@ -83,9 +87,12 @@ def backtracks(pattern: str) -> bool:
 
 
 def without_rust_syntax(pattern: str) -> str:
-    """Rewrite the Rust syntax that the compiler accepts but misreads: `[^]]`, `.` under `(?s)`, and `(?x)` comments."""
+    r"""Rewrite the syntax that the compiler misreads: `[^]]`, `.` under `(?s)`, `(?x)` comments, `\<` and `\>`."""
     if not _RUST_SYNTAX_HINT.search(pattern):
         return pattern
+    if not backtracks(pattern):
+        # This includes classes. In a pattern that backtracks, `as_in_version_0_6` already handles those.
+        pattern = _ESCAPE.sub(lambda escape: _ANGLE_BRACKETS.get(escape[0], escape[0]), pattern)
     parts = []
     for token, flags in _tokens_with_flags(pattern):
         if token["bracket_class"]:
@@ -96,7 +103,7 @@ def without_rust_syntax(pattern: str) -> str:
         elif token[0].startswith("#") and "x" in flags:
             continue
         else:
-            parts.append(token[0])
+            parts.append(_ANGLE_BRACKETS.get(token[0], token[0]))
     return "".join(parts)
 
 
