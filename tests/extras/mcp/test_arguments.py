@@ -48,3 +48,17 @@ async def test_spellings(operator):
             assert (await assistant.call("search_events", **arguments)).is_error, arguments
         assert (await assistant.ask("explain_event", receiptId=f" {paid} "))["receipt_id"] == paid
         assert (await assistant.ask("list_endpoints", state="Active"))["endpoints"] == []
+
+
+async def test_search_explains_an_empty_period(operator):
+    tenant = operator.post("tenants", name="Periods")["id"]
+    key = operator.post("keys", tenant, name="assistant", scopes=["read"])["secret"]
+    async with operator.assistant(key=key) as assistant:
+
+        async def hint(until):
+            return (await assistant.ask("search_events", since="2026-03-02", until=until))["hint"]
+
+        for until in ("2026-03-02", "2026-03-01", "2026-03-02T01:00:00+01:00"):
+            assert "since" in await hint(until), until
+        assert "until" in await hint("2026-03-03")
+        assert "until" not in await hint("2026-03-02T00:00:01Z")

@@ -25,6 +25,7 @@ from relay.extras.mcp.responses import (
     meaning,
     omitted_rows,
 )
+from relay.services.fields import parse_timestamp
 from relay.wording.repairs import repairs
 from relay.wording.stages import outstanding_first, state_of
 
@@ -45,7 +46,7 @@ PAYLOAD_LENGTH = 4000
 
 # An ID becomes part of a path, so it must not be able to select another route.
 Id = Annotated[str, Field(pattern=r"^[A-Za-z0-9_-]{1,64}$")]
-Time = Annotated[str, Field(description="An RFC 3339 time or a UTC date.")]
+Time = Annotated[str, Field(description="An RFC 3339 time, or a date for its 00:00 UTC.")]
 Search = Annotated[str, Field(description="Exact text in the event's ID or payload, such as 1042, or its subject.")]
 
 _WITHHELD = "Response bodies and error messages need `relay mcp --payloads`."
@@ -54,6 +55,11 @@ _NOT_FOUND = (
     "Rejected events, such as those that fail a schema, are not searchable: call list_problems for the organization. "
     "Neither are expired or erased payloads."
 )
+_EMPTY_PERIOD = (
+    "The period is empty, because until is not later than since. until is exclusive, and a date means its 00:00 UTC. "
+    "To search a whole day, pass the next date as until."
+)
+_DAY_EXCLUDED = "The day of until was not searched. To include it, pass the next date."
 
 
 def search_events(  # noqa: PLR0913 - the tool's parameters
@@ -83,8 +89,16 @@ def search_events(  # noqa: PLR0913 - the tool's parameters
             partial_matches.append(result)
         else:
             whole_matches.append(result)
-    hint = None if whole_matches else _NOT_FOUND
+    hint = None if whole_matches else _explain_no_match(since, until)
     return {"events": whole_matches + partial_matches, "hint": hint, **continuation(page)}
+
+
+def _explain_no_match(since: str, until: str) -> str:
+    """Return the likely reason why a search found nothing. The API has already accepted both times."""
+    if since and until and parse_timestamp(until) <= parse_timestamp(since):
+        return _EMPTY_PERIOD
+    is_date = len(until) == len("YYYY-MM-DD")
+    return f"{_DAY_EXCLUDED} {_NOT_FOUND}" if is_date else _NOT_FOUND
 
 
 def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
