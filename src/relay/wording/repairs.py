@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode
+from relay.wording.commands import Name
 from relay.wording.limits import DISABLED, PAUSED
 from relay.wording.stages import has_no_endpoint, is_outstanding
 
@@ -39,7 +40,7 @@ def _repair_skip(endpoint: SkippedEndpointShown) -> Iterator[tuple[str, ...]]:
         yield "recover", *selection
         return
     if endpoint["remedy"] == SkipRemedy.RESUME_AND_RESEND:
-        yield "endpoints", "resume", endpoint["name"]
+        yield "endpoints", "resume", Name(endpoint["name"])
     yield "events", "resend", "--status", "missing", *selection
 
 
@@ -58,14 +59,14 @@ def _repair_deliveries(receipt: ReceiptDetail) -> Iterator[tuple[str, ...]]:
     held_state = _HELD_STATES.get(code)  # None, which matches no delivery, if the diagnosis is not about a hold.
     for delivery in outstanding:
         if delivery["endpoint_state"] == held_state:
-            yield "endpoints", "resume", delivery["consumer"]
+            yield "endpoints", "resume", Name(delivery["consumer"])
             return
 
 
 def _repair_dead_letter(receipt_id: str, delivery: DeliveryShown, reason: str) -> Iterator[tuple[str, ...]]:
     endpoint = delivery["consumer"]
     if delivery["endpoint_state"] in (PAUSED, DISABLED):
-        yield "endpoints", "resume", endpoint
+        yield "endpoints", "resume", Name(endpoint)
     if has_no_endpoint(delivery):  # The endpoint was removed.
         yield "dlq", "discard", "--endpoint", endpoint, "--reason", reason
     else:

@@ -6,7 +6,6 @@ transaction. Customers' endpoints have a check of their own.
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 
 from relay.admin.doctor.findings import Finding, Findings, Subject, failure, warning
@@ -16,6 +15,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector
 from relay.store.jobs.steps import failing_jobs
 from relay.store.maintenance.retention import Retention, RetentionBacklog, RetentionPeriods
+from relay.wording.commands import Name, command_line
 
 MAX_LISTED = 20
 """The maximum number of endpoints that one check lists by name."""
@@ -62,7 +62,7 @@ def disabled_findings(disabled: Sequence[tuple[str, str, str | None]]) -> Findin
         warning(
             f"endpoint {name}",
             f"Disabled ({reason or 'no reason was recorded'}). Fix the cause, then run "
-            f"`relay endpoints resume {shlex.quote(name)} --tenant {tenant}`.",
+            f"`{command_line('endpoints', 'resume', Name(name), '--tenant', tenant)}`.",
             Subject(tenant, name),
         )
         for name, tenant, reason in disabled[:MAX_LISTED]
@@ -79,7 +79,7 @@ def breaker_findings(breakers: Sequence[tuple[str, str, str]]) -> Findings:
     names = ", ".join(f"{tenant_name} / {name}" for name, _, tenant_name in breakers[:MAX_BREAKERS])
     names += ", …" if len(breakers) > MAX_BREAKERS else ""
     name, tenant, _ = breakers[0]
-    advice = f"Run `relay endpoints show {shlex.quote(name)} --tenant {tenant}` to see when sending resumes."
+    advice = f"Run `{command_line('endpoints', 'show', Name(name), '--tenant', tenant)}` to see when sending resumes."
     text = f"Circuit breakers are open after repeated failures: {names}. {advice}"
     return (warning("breakers", text, note=f"Open circuit breakers: {names}"),)
 

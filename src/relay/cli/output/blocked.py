@@ -15,6 +15,7 @@ from relay.cli.api.customers import name_owner
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
+from relay.wording.commands import Name
 from relay.wording.limits import blocked_note
 from relay.wording.repairs import repairs
 
@@ -36,7 +37,7 @@ def next_commands(receipt: ReceiptDetail) -> Iterator[str]:
 
 
 def resume_command(name: str) -> str:
-    return f"`{suggest('endpoints', 'resume', name)}`"
+    return f"`{suggest('endpoints', 'resume', Name(name))}`"
 
 
 def endpoint_note(relay: ApiClient, endpoint: EndpointShown) -> str | None:

@@ -22,6 +22,7 @@ from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, OPTIONS
 from relay.domain.endpoints.options import format_value
+from relay.wording.commands import Name
 from relay.wording.durations import format_duration
 
 if TYPE_CHECKING:
@@ -132,7 +133,7 @@ def _step_after_creation(endpoint: EndpointShown) -> str:
         return f"create a key for the program that pulls: {command}"
     if endpoint.get("sign_as_vendor") and endpoint["source"]:  # An endpoint's own test lacks the vendor's signature.
         return f"send a test event to the source's handlers: {suggest('sources', 'test', endpoint['source'])}"
-    return f"send a test event: {suggest('endpoints', 'test', endpoint['name'])}"
+    return f"send a test event: {suggest('endpoints', 'test', Name(endpoint['name']))}"
 
 
 def show_changes(before: EndpointShown, after: EndpointShown, sent: Mapping[str, object], streams: Streams) -> None:

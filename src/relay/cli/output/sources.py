@@ -21,6 +21,7 @@ from relay.domain.endpoints.error_labels import error_label
 from relay.domain.endpoints.routing_warnings import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Setup
+from relay.wording.commands import Name
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown, RejectionShown, RejectionsNotKept, SourceLastDuplicate, SourceShown
@@ -101,7 +102,7 @@ def _print_health(streams: Streams, endpoints: Sequence[EndpointRow]) -> None:
         streams.line(f"{more:,} more are not shown. To list all endpoints, run `{suggest('endpoints', 'list')}`.")
     first = endpoints[0].endpoint  # The caller puts unhealthy endpoints first.
     if not is_healthy(first):
-        command = suggest("endpoints", "show", first["name"])
+        command = suggest("endpoints", "show", Name(first["name"]))
         streams.line(printable(f"{first['name']} needs attention. For the cause, run `{command}`."))
 
 

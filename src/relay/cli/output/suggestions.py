@@ -9,6 +9,7 @@ import click
 from relay.cli.input.options import TYPED_ARGUMENTS
 from relay.cli.input.tenant import selected_tenant
 from relay.cli.output.uids import customer_reference
+from relay.wording.commands import command_line
 from relay.wording.customers import tenant_option, with_uids
 
 
@@ -18,11 +19,10 @@ def suggest(*arguments: str) -> str:
     It repeats `--tenant`. Otherwise it would act in the key's own tenant, where an endpoint may have the same name.
     """
     tenant = selected_tenant()
-    command = shlex.join(["relay", *arguments])
     if tenant is None:
-        return command
+        return command_line(*arguments)
     option = with_uids(tenant_option(tenant), customer_reference)  # Name a customer by its uid where possible.
-    return f"{command} {option}"
+    return command_line(*arguments, options=option)
 
 
 def repeat_in(tenant: str) -> str:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -11,6 +10,7 @@ from pydantic import Field
 
 from relay.domain.endpoints.error_labels import error_label, has_label
 from relay.extras.mcp.reader import Reader
+from relay.wording.commands import command_line
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointPage, ReceiptPage, SourcePage
@@ -35,7 +35,7 @@ def meaning(error: str | None) -> str | None:
 def commands(reader: Reader, repairs: Iterable[Sequence[str]]) -> list[str] | None:
     """Turn lists of `relay` arguments into shell commands for the reader's tenant. Omit any that contain a secret."""
     tenant = () if reader.tenant is None else ("--tenant", reader.tenant)
-    lines = (shlex.join(["relay", *arguments, *tenant]) for arguments in repairs)
+    lines = (command_line(*arguments, *tenant) for arguments in repairs)
     safe_lines = [line for line in lines if reader.redactor.command(line)]
     return safe_lines or None
 

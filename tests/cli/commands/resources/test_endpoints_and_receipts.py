@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -161,6 +162,20 @@ def test_watching_paused_delivery_stops_and_suggests_resume(relay: Service, shel
     done = shell.run("receipt", accepted["receipt_id"], "--watch")
     assert done.returncode == 1
     assert "relay endpoints resume 'on hold'" in only_line(done.stderr)
+
+
+@pytest.mark.parametrize("name", ["-staging", "--json"])
+def test_suggested_command_works_for_a_name_that_looks_like_an_option(relay: Service, shell: Shell, name: str) -> None:
+    event_type = f"dashed.{name}"
+    endpoint = shell.run_json(
+        "endpoints", "add", receiver_url(relay, "/ok/dash"), f"--name={name}", "--type", event_type
+    )
+    shell.run_json("endpoints", "pause", endpoint["id"])
+    receipt = shell.run_json("send", event_type)["receipt_id"]
+    done = shell.run("events", "show", receipt, "--watch", "--tenant", "acct_default")
+    (command,) = re.findall(r"`relay (endpoints resume .*?)`", only_line(done.stderr))
+    assert shell.run(*shlex.split(command)).returncode == 0
+    assert shell.run_json("endpoints", "show", endpoint["id"])["state"] == "active"
 
 
 def test_test_event_and_redrive_warn_about_disabled_endpoint(relay: Service, shell: Shell) -> None:

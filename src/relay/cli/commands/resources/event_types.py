@@ -22,6 +22,7 @@ from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
+from relay.wording.commands import Name
 
 if TYPE_CHECKING:
     from relay.api_responses import EventTypeShown, EventTypeStored
@@ -76,7 +77,7 @@ def create(relay: ApiClient, streams: Streams, /, name: str, file: str | None, *
     """Add an event type to the catalog."""
     # Under its old spelling `put`, this command still replaces an existing entry.
     if click.get_current_context().info_name == "create" and _has_entry(relay, name):
-        raise CommandFailed(f"The catalog already has {name}. Use `{suggest('event-types', 'update', name)}`.")
+        raise CommandFailed(f"The catalog already has {name}. Use `{suggest('event-types', 'update', Name(name))}`.")
     _save(relay, streams, name, entry, file)
 
 

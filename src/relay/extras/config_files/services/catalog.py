@@ -25,6 +25,7 @@ from relay.services.parsing import parse_body
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
+from relay.wording.commands import Name, command_line
 
 _PAGE_SIZE = 100
 _MAX_SCHEMA_WARNINGS = 20
@@ -159,7 +160,7 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
     prune_advice = "--prune" if has_section else "--prune with `schemas: {}`,"
     plan.warnings += (
         f"{name} is not in the file, but stays active: Relay still validates events against it. "
-        f"To withdraw it, use {prune_advice} or `relay schemas delete {name}`."
+        f"To withdraw it, use {prune_advice} or `{command_line('schemas', 'delete', Name(name))}`."
         for name in names[:_MAX_SCHEMA_WARNINGS]
     )
     if len(names) > _MAX_SCHEMA_WARNINGS:
