@@ -228,3 +228,12 @@ async def test_docs_page_loads_no_external_resources(harness: Harness) -> None:
     assert not re.search(rb"<script(?! src=)|<style", reply.body)
     assets = re.findall(r'"(/docs/static/[^"]+)"', reply.body.decode())
     assert [(await harness.get(each)).status for each in assets] == [200] * 3
+
+
+async def test_every_operation_that_selects_a_tenant_declares_404(harness: Harness) -> None:
+    selecting = []
+    for operation in operations(await document(harness)).values():
+        if any(parameter["name"] == "Relay-Tenant" for parameter in operation.get("parameters", ())):
+            selecting.append(operation["path"])
+            assert "not_found" in operation["responses"]["404"]["description"], operation["path"]
+    assert "/v1/events" in selecting

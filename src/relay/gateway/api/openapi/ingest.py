@@ -103,6 +103,7 @@ _ERRORS = (
     ErrorCode.CREDENTIAL_INVALID,
     ErrorCode.SIGNATURE_INVALID,
     ErrorCode.SCOPE_MISSING,
+    ErrorCode.NOT_FOUND,
     ErrorCode.MALFORMED,
     ErrorCode.TYPE_MISSING,
     ErrorCode.DIGEST_MISMATCH,

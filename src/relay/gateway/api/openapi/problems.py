@@ -76,6 +76,7 @@ _COMMON = (
     ErrorCode.CREDENTIAL_INVALID,
     ErrorCode.SIGNATURE_INVALID,
     ErrorCode.SCOPE_MISSING,
+    ErrorCode.NOT_FOUND,  # `Relay-Tenant` can name an unknown customer.
 )
 
 _EXAMPLES: dict[ErrorCode, tuple[str, dict[str, Any]]] = {
