@@ -17,6 +17,9 @@ from relay.domain.vendors.forms import readable_content
 MAX_STEPS = 500_000
 """Work limit per event. A step is one array element that is compared with one part of a filter."""
 
+MAX_BATCH_STEPS = 4 * MAX_STEPS
+"""A batch of stored events ends early once their filters have taken this many steps."""
+
 _UNPARSED = object()
 
 
@@ -40,7 +43,13 @@ class FilterInput:
     """The event's stored headers. They show whether the payload is a vendor's form."""
     max_values: int = 2**20
     """The most keys and values that `build` may create. A payload of 1 MiB never has more."""
+    is_over_limit: bool = field(default=False, init=False)
+    """Whether a filter has needed more work than was left."""
     _data: object = field(default=_UNPARSED, init=False)
+
+    @property
+    def steps_used(self) -> int:
+        return MAX_STEPS - self.steps_left
 
     def data(self) -> object:
         """Return the parsed payload, or `MISSING` if it is neither JSON nor a vendor's form."""
@@ -61,6 +70,7 @@ class FilterInput:
     def spend(self, steps: int) -> None:
         """Deduct work that is about to be done. Raise `WorkLimitExceeded` if it exceeds the remaining limit."""
         if steps > self.steps_left:
+            self.is_over_limit = True
             raise WorkLimitExceeded
         self.steps_left -= steps
 

@@ -6,7 +6,9 @@ A listener is a running `relay listen`, which forwards copies of events to a dev
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any
+from uuid import UUID
 
 from pydantic import Field
 
@@ -34,7 +36,7 @@ class ListenedVendor(ResponseModel):
     can_sign: bool = Field(description="Whether `POST /v1/listen/sign` can sign the event for you.")
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Handlers:
     """A source's HTTP endpoints, newest first. `vendor` is set if its events are signed as the vendor's."""
 
@@ -80,13 +82,14 @@ class Handlers:
         """Return the newest handler that subscribes to the event, or else the newest handler."""
         return next(iter(self._subscribed(event) or self.endpoints), None)
 
-    async def skip(self, event: FeedEvent) -> bool:
-        """Return whether the listener should skip the event, because there are handlers and none of them accepts it.
+    async def skip(self, event: FeedEvent) -> tuple[bool, int]:
+        """Return whether the listener should skip the event, and how many filter steps that decision took.
 
-        If `vendor` is set, also skip an event from an application that has or had the source's name.
+        Skip it if there are handlers and none of them accepts it. If `vendor` is set, also skip an event from
+        an application that has or had the source's name.
         """
         if self.vendor is not None and not self.vendor.has_sent(event):
-            return True
+            return True, 0
         content = FilterInput(
             event.event_id,
             event.type,
@@ -97,13 +100,19 @@ class Handlers:
             forwarded=tuple(event.forwarded),
         )
         for endpoint in self._subscribed(event):
+            if await accepts(self._rules[endpoint.id], content):
+                return False, content.steps_used
+        return bool(self.endpoints), content.steps_used
+
+    @cached_property
+    def _rules(self) -> dict[UUID, Rule]:
+        """Each handler's rule, so that its filter is compiled only once."""
+        rules = {}
+        for endpoint in self.endpoints:
             config = endpoint.config
-            rule = Rule(
-                endpoint.id, config.name, endpoint.tenant, config.event_types, check_filter(config.filter or {})
-            )
-            if await accepts(rule, content):
-                return False
-        return bool(self.endpoints)
+            condition = check_filter(config.filter or {})
+            rules[endpoint.id] = Rule(endpoint.id, config.name, endpoint.tenant, config.event_types, condition)
+        return rules
 
     def show_vendor(self, event: FeedEvent) -> ListenedVendor | None:
         """Describe the vendor for a listener, or return None if the event is not to be signed as a vendor's."""

@@ -22,6 +22,7 @@ from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.config import FORMAT_FIELDS, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
+from relay.domain.filters.event import MAX_BATCH_STEPS
 from relay.services.context import Context, query
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import Patterns
@@ -173,7 +174,11 @@ async def _build_page(ctx: Context, sources: Sequence[str], events: Sequence[Fee
     subscribers = await _load_subscribers(ctx, events, webhooks)
 
     data = []
+    total_steps = 0
     for event, subscriber in zip(events, subscribers, strict=True):
+        if total_steps >= MAX_BATCH_STEPS:
+            after = event.number - 1  # The next page starts with this event.
+            break
         source_handlers = handlers.get(event.source, Handlers(endpoints=[], vendor=None))
         receiver = source_handlers.endpoint_for(event)
         if receiver is None:
@@ -181,7 +186,8 @@ async def _build_page(ctx: Context, sources: Sequence[str], events: Sequence[Fee
         signing = defaults
         if receiver is not None:
             signing = {name: getattr(receiver.config, name) for name in ("signature", *FORMAT_FIELDS)}
-        is_skipped = bool(sources) and await source_handlers.skip(event)
+        is_skipped, steps = await source_handlers.skip(event) if sources else (False, 0)
+        total_steps += steps
         data.append(ListenedEvent.of(event, signing, source_handlers.show_vendor(event), is_skipped=is_skipped))
 
     handler_configs = [handler.config for source in sources for handler in handlers[source].endpoints]

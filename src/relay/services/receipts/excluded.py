@@ -17,7 +17,7 @@ from relay.domain.events.exclusion import ExclusionReason as Reason
 from relay.domain.events.exclusion import exclusion_before_filter
 from relay.domain.events.operational import OPERATIONAL_SOURCE, is_notice
 from relay.domain.events.routing import Rule
-from relay.domain.filters.event import MAX_STEPS, FilterInput
+from relay.domain.filters.event import FilterInput
 from relay.domain.filters.missing import missing_field
 from relay.services.context import Context, query
 from relay.services.fields import EndpointText
@@ -65,6 +65,9 @@ _CHANNELS = _Cause(Reason.CHANNELS, "The event was in none of its channels.")
 _MATCHES = _Cause(Reason.MATCHES_NOW, "It would get this event today.")
 _ERASED = _Cause(Reason.UNKNOWN, "The event's payload and channels were erased, so Relay cannot check them.")
 _TOO_LARGE = _Cause(Reason.UNKNOWN, "The payload is over 1 MiB, so its filter was not checked again.")
+_OVER_LIMIT = _Cause(
+    Reason.UNKNOWN, "This request reached its work limit, so the filter was not checked. Ask for this endpoint alone."
+)
 
 
 @query(portal=True)
@@ -161,9 +164,9 @@ def _failed_condition(rule: Rule, event: FilterInput) -> _Cause | None:
         return _Cause(reason, f"It gets only the events of the source {rule.source}.")
     if reason is Reason.CHANNELS:
         return _Cause(reason, wording.describe_channels(rule.channels or (), event.channels))
-    event.steps_left = MAX_STEPS  # Each filter gets a fresh limit of work.
+    event.is_over_limit = False  # The filters share one work limit, but a cheap one can still fit.
     if rule.filter is None or rule.accepts(event):
-        return None
+        return _OVER_LIMIT if event.is_over_limit else None
     if path := missing_field(rule.filter, event):
         return _Cause(Reason.FILTER, f"{_FILTER.text} {wording.describe_missing_field(path)}")
     return _FILTER

@@ -13,6 +13,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.event import MAX_BATCH_STEPS
 from relay.domain.filters.payload import TooComplex
 from relay.store.dead_letters.requeue import NewDelivery, Requeuer
 from relay.store.journal.filtering import apply_rules
@@ -99,10 +100,14 @@ async def _match(
     if not conditional:
         return matches, False
     events, unread = await read_events(requeuer.connection, requeuer.tenant, conditional)
+    steps = 0
     for receipt, event in events.items():
+        if steps >= MAX_BATCH_STEPS:
+            return matches, True
         subscribed = [rule for rule in subscribers[receipt] if rule.admits(event.source)]
         if subscribed:
             with suppress(TooComplex):  # The event stays in the dead-letter queue.
                 accepted = await apply_rules(subscribed, event)
                 matches[receipt] = list(compress(subscribed, accepted))
+                steps += event.steps_used
     return matches, bool(unread)

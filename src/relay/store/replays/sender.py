@@ -20,6 +20,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
+from relay.domain.filters.event import MAX_BATCH_STEPS
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db.calls import Connection, on
 from relay.store.dead_letters.requeue import Requeuer
@@ -105,13 +106,18 @@ class EventSender:
                 wanted.append(receipt)
         if not rule.is_conditional and not has_reserved_type:
             return wanted, len(page)  # The type alone decides, so there is no need to read the events.
-        # If payloads are large, the last of the `wanted` receipts stay `unread`, and the examined part ends there.
+        # With large payloads or a slow filter, the last receipts stay `unread`, and the examined part ends there.
         events, unread = await read_events(self._connection, self._tenant, wanted)
         matched = []
-        for receipt in wanted[: len(wanted) - len(unread)]:
+        steps = 0
+        for position, receipt in enumerate(wanted[: len(wanted) - len(unread)]):
+            if steps >= MAX_BATCH_STEPS:
+                unread = wanted[position:]
+                break
             is_erased = receipt not in events
             if is_erased or await accepts(rule, events[receipt]):
                 matched.append(receipt)
+            steps += 0 if is_erased else events[receipt].steps_used
         if not unread:
             return matched, len(page)
         receipts = [receipt for receipt, _ in page]

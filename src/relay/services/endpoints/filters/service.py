@@ -35,10 +35,14 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     unread = await Sampler(ctx).newest(rule, MAX_EXAMINED)
     examined = work = 0
     matches: list[FilterSample] = []
-    while unread and work < MAX_WORK:
+    is_cut_short = False
+    while unread and not is_cut_short:
         # Each call reads one batch of events, and returns the receipts that remain.
         events, unread = await ctx.deps.store(StoredEvents).read(ctx.tenant, unread)
         for receipt, event in events.items():
+            if work >= MAX_WORK:
+                is_cut_short = True
+                break
             if await accepts(rule, event):
                 matches.append(
                     FilterSample(
@@ -50,9 +54,11 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
                 )
             if unfiltered.accepts(event):  # Count only the events that the endpoint would get without a filter.
                 examined += 1
-            filter_steps = MAX_STEPS - event.steps_left
-            work += len(event.payload) + filter_steps
+            work += len(event.payload) + event.steps_used
+            await ctx.deps.runtime.sleep(0)  # A filter can be slow, so let other tasks run.
     warnings = filter_warnings(given.filter, config.event_types) + quoted_number_warnings(given.filter)
+    if is_cut_short:
+        warnings.append("The test reached its work limit, so it did not examine older events.")
     if config.source is not None:
         link = (ctx.tenant, config.source)
         sources = await ctx.deps.endpoints.routing.find_sources({link})

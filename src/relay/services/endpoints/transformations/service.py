@@ -130,6 +130,7 @@ async def try_on_recent_events(
         for receipt, event in events.items():
             if ctx.deps.runtime.monotonic() >= deadline:
                 return replace(results, is_complete=False)
+            await ctx.deps.runtime.sleep(0)  # A filter can be slow, so let other tasks run.
             if not await accepts(rule, event):
                 continue
             result = await _run(ctx, draft, first_attempt(endpoint_id, event, receipt), with_request=False)
