@@ -33,7 +33,8 @@ class AuditChange(ResponseModel):
 
     field: str = Field(examples=["url"])
     hidden: bool = Field(
-        description="Whether the values were omitted because they may contain a secret.", examples=[True]
+        description="Whether the values were omitted because they are very large or may contain a secret.",
+        examples=[True],
     )
     old: Any
     new: Any

@@ -7,7 +7,7 @@ A caller needs one of the scopes that a use case declares. A portal session also
 
 A customer is restricted if it uses a portal session, or a key under its organization's `restrict_customer_keys`. The
 restrictions apply in every use case. One of them is a limit on changes per minute, which counts only the use cases with
-`portal=True`.
+`portal=True`. Another is the storage quota, which counts commands. See `command` for the exceptions to both.
 
 The `QuorumBarrier` waits until enough standbys have a commit.
 """
@@ -32,6 +32,7 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
+from relay.services.storage_quota import CHANGE_BYTES, charge, stored_size
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
 from relay.store.auth.tenants import TenantStore
@@ -154,6 +155,12 @@ class Context:
             detail = f"The limit is {PER_MINUTE[quota]} {quota} a minute. Try again in {seconds_left} seconds."
             raise ProblemError(too_many_requests(detail, seconds_left))
 
+    async def use_storage(self, *values: object, changes: int = 0, replaces_secret: bool = False) -> None:
+        """Charge a restricted customer for storing `values` and for a number of changes. Can raise `ProblemError`."""
+        if self.is_restricted:
+            size = changes * CHANGE_BYTES + stored_size(values)
+            await charge(self.deps.store(PortalSessions), self.tenant, size, replaces_secret=replaces_secret)
+
     async def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
         """Return the id of the `requested` tenant, or of the caller's tenant by default.
 
@@ -192,7 +199,8 @@ class Context:
 class UseCase(Generic[P, R]):
     """A service function and the permission that it requires. Calling it raises `ProblemError` on any rejection.
 
-    `needs_space` and `is_repair` decide whether it runs on a full disk. See `command`.
+    `needs_space` and `is_repair` decide whether it runs on a full disk. `counts_request` and `charges_storage` decide
+    which of a restricted customer's quotas it uses. See `command`.
     """
 
     permission: Permission
@@ -200,6 +208,8 @@ class UseCase(Generic[P, R]):
     _run: Callable[Concatenate[Context, P], Awaitable[R]]
     needs_space: bool = False
     is_repair: bool = False
+    counts_request: bool = True
+    charges_storage: bool = False
 
     @property
     def scope(self) -> Scope:
@@ -217,8 +227,10 @@ class UseCase(Generic[P, R]):
                 ctx = Context(client, await _find_customer_access(client))
                 waits = self.waits_for_quorum and not client.is_apply_step
                 async with _confirmed(client.deps.barrier) if waits else nullcontext():
-                    if self.permission.portal and self.permission.scope is not Scope.READ:
+                    if self.counts_request and self.permission.portal and self.scope is not Scope.READ:
                         await ctx.use_portal_quota(PortalQuota.CHANGES)
+                    if self.charges_storage:
+                        await ctx.use_storage(*args, *kwargs.values(), changes=1)
                     return await self._run(ctx, *args, **kwargs)
         except NoSuchTenant:
             # The selected tenant was removed after authentication.
@@ -257,9 +269,19 @@ class _Decorator:
     waits_for_quorum: bool
     needs_space: bool = False
     is_repair: bool = False
+    counts_request: bool = True
+    charges_storage: bool = False
 
     def __call__(self, run: Callable[Concatenate[Context, P], Awaitable[R]]) -> UseCase[P, R]:
-        return UseCase(self.permission, self.waits_for_quorum, run, self.needs_space, self.is_repair)
+        return UseCase(
+            self.permission,
+            self.waits_for_quorum,
+            run,
+            self.needs_space,
+            self.is_repair,
+            self.counts_request,
+            self.charges_storage,
+        )
 
 
 def query(scope: Scope = Scope.READ, *alternatives: Scope, portal: bool = False) -> _Decorator:
@@ -273,6 +295,7 @@ def command(
     confirms_itself: bool = False,
     on_full_disk: bool = False,
     is_repair: bool = False,
+    charges_itself: bool = False,
 ) -> _Decorator:
     """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
 
@@ -282,12 +305,19 @@ def command(
 
     - Set `on_full_disk` if it completes deliveries, revokes access or removes data. It may use all reserved space.
     - Set `is_repair` if users may need it on a full disk, but every call adds a row. Its calls are then limited.
+
+    A restricted customer's storage quota is charged for one change and the arguments. A command that stores more must
+    also call `ctx.use_storage`. No quota applies with `on_full_disk`, or with `charges_itself`, which leaves the whole
+    charge to the command.
     """
+    has_quotas = not (on_full_disk or charges_itself)
     return _Decorator(
         Permission(scope, portal, alternatives),
         waits_for_quorum=not confirms_itself,
         needs_space=not on_full_disk,
         is_repair=is_repair,
+        counts_request=has_quotas,
+        charges_storage=has_quotas,
     )
 
 

@@ -74,6 +74,7 @@ async def version_warnings(ctx: Context, endpoint_id: UUID) -> list[str]:
 
 async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Idempotent[EventAccepted]:
     """Publish a test event to one endpoint, and let it probe an open circuit breaker."""
+    await ctx.use_storage(event.payload, changes=2)  # The event and its delivery.
     # Write the audit entry first, so that no test is sent unrecorded.
     await ctx.deps.store(AuditLog).record_test(ctx.author, endpoint, event.type)
     accepted = await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint.id)

@@ -240,8 +240,8 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.RATE_LIMITED: ErrorKind(
         429,
         "Rate limited",
-        "The tenant exceeded its `events_per_second`, or a limit on portal requests or exports. Nothing was stored. "
-        "Try again after `Retry-After`.",
+        "The tenant exceeded its `events_per_second`, or a limit on a customer's changes or on exports. Nothing was "
+        "stored. Try again after `Retry-After`.",
         _R.RATE_LIMIT,
     ),
     ErrorCode.INTERNAL: ErrorKind(

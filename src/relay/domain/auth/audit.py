@@ -78,7 +78,7 @@ class AuditActor:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """A changed field in an audit entry. If its values may be secret, `hidden` is true and the values are None."""
+    """A changed field in an audit entry. If its values are large or may be secret, they are `hidden` and None."""
 
     field: str
     hidden: bool

@@ -50,6 +50,8 @@ class PortalQuota(StrEnum):
     REPLAYS = "replays"
     SCRIPT_TESTS = "script tests"
     BULK_SCRIPT_TESTS = "script tests on recent events"
+    CONSOLE_SIGN_INS = "console sign-ins"
+    CONSOLE_FORMS = "console forms"
 
 
 PER_MINUTE = {
@@ -58,6 +60,8 @@ PER_MINUTE = {
     PortalQuota.REPLAYS: 20,
     PortalQuota.SCRIPT_TESTS: 120,
     PortalQuota.BULK_SCRIPT_TESTS: 20,
+    PortalQuota.CONSOLE_SIGN_INS: 60,
+    PortalQuota.CONSOLE_FORMS: 120,
 }
 
 

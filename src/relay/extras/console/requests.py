@@ -21,6 +21,7 @@ from starlette.requests import Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from relay.domain.auth.credentials import Scope, hash_secret
+from relay.domain.auth.portal import PortalQuota
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.extras.console.deps import ConsoleDeps
@@ -34,6 +35,7 @@ from relay.extras.console.sessions import (
     CsrfFailure,
     Visitor,
     check_csrf,
+    count_stored_token,
     find_visitor,
     new_token,
     select_tenant,
@@ -227,6 +229,7 @@ class PageVisit:
         token = self.form.text("once")
         if not token:
             return
+        await count_stored_token(self.client, PortalQuota.CONSOLE_FORMS)
         request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(token))
         # The table keeps the first random value stored for a token. Getting another one back means a duplicate.
         claim = self.deps.runtime.entropy(_CLAIM_BYTES)

@@ -92,7 +92,8 @@ class Router:
         if isinstance(permission, Scope):
             permission = Permission(permission)
         is_portal_write = permission.portal and permission.scope is not Scope.READ
-        if is_portal_write and ErrorCode.RATE_LIMITED not in errors:
+        is_change = method not in READ_METHODS and permission.scope is Scope.ADMIN
+        if (is_portal_write or is_change) and ErrorCode.RATE_LIMITED not in errors:
             errors = (*errors, ErrorCode.RATE_LIMITED)
         pattern = compile_path(_PREFIX + path)[0]
         self.permissions.append((pattern, method, permission))

@@ -30,6 +30,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
     if Scope.OPERATOR in new.scopes:
         require_scope(ctx.caller, Scope.OPERATOR)
     expires_at = _expires_at(ctx, new.expires_at)
+    await ctx.use_storage(changes=1)  # This pays for the revocation, which no quota may stop.
     secret = new_key_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     try:
         key = await apply_change(

@@ -49,6 +49,7 @@ from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.warnings import unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
+from relay.services.storage_quota import kept_while_disabled
 from relay.store.db.errors import (
     CredentialsUnreadable,
     EndpointChanged,
@@ -172,6 +173,7 @@ async def store_endpoint(
         config = await with_default_channels(ctx, defaults, new, config)
         is_ed25519 = config.signature is SignatureProfile.ED25519
         secret = source_secret or supplied_secret or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
+        await ctx.use_storage(config, changes=2)  # Its rows remain after its removal, which is free.
         try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant,
@@ -283,6 +285,7 @@ async def _change(
         await verify_credentials(ctx, endpoint.config, planned.update(endpoint.config))
     if planned.needs_same_revision and revisions is None:
         revisions = frozenset({endpoint.revision})
+    await ctx.use_storage(endpoint.config)  # The audit log and the endpoint's history keep old values.
     changed = await ctx.endpoints.update(
         ctx.tenant,
         endpoint_id,
@@ -356,6 +359,8 @@ async def disable_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[Endpoin
 
 @command(portal=True, is_repair=True)
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    if ctx.is_restricted:
+        await ctx.use_storage(kept_while_disabled((await load_endpoint(ctx, endpoint_id)).config))
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
     return await _versioned(ctx, resumed)

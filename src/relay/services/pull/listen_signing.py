@@ -94,6 +94,7 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
         # The response contains a credential in plain text, so it is audited like reading the secret. On a full disk,
         # the audit entry counts toward the caller's limited number of writes.
         ctx.deps.disk.require_space_for_repair(ctx.caller.actors_tenant, ctx.caller.actor)
+        await ctx.use_storage(changes=1)
         await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)
     return EventSigned(
         receipt_id=given.receipt_id,

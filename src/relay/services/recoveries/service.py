@@ -13,8 +13,10 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalQuota
 from relay.domain.delivery.recovery import MAX_CLOCK_SKEW, ManualDisabling, Recovery, RecoveryScope, RecoverySpec
 from relay.services.context import Context, command, query
+from relay.services.endpoints.service import all_endpoints
 from relay.services.parsing import invalid_field, not_found
 from relay.services.recoveries.models import RecoveryNew, RecoveryShown
+from relay.services.storage_quota import kept_while_disabled
 from relay.store.db.errors import NoSuchTenant
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.store.recoveries.jobs import RecoveryStore
@@ -40,6 +42,9 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     if new.endpoint is not None:
         tenant, endpoint_id = await _find_endpoint(ctx, tenant, scope, new.endpoint)
         scope = RecoveryScope.TENANT
+    if ctx.is_restricted and not new.dry_run:  # The job can enable each endpoint that it covers.
+        covered = [found.config async for found in all_endpoints(ctx, tenant) if endpoint_id in (None, found.id)]
+        await ctx.use_storage(*map(kept_while_disabled, covered), changes=len(covered))
     since = min(max(new.since, ids.EPOCH), now)  # Clamp the time to the period from 1970 until now.
     spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
     try:

@@ -27,6 +27,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     if new.as_listed and new.mode is not ReplayMode.FAILED:
         raise invalid_field("as_listed", "Use it only with the mode `failed`.")
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
+    await ctx.use_storage(new.types, changes=1)  # The job and its audit entry both keep the types.
     types = None if new.types is None else tuple(new.types)
     now = ctx.deps.runtime.now()
     # Limit both times to the range in which events can exist.

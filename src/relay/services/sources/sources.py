@@ -58,6 +58,8 @@ _LISTING = paging.Paginator("sources", paging.BY_ID)
 @command()
 async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCreated:
     tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
+    await forwarding.charge_change(ctx, new.name, new)
+    await ctx.use_storage(changes=1)  # This pays for the removal, which no quota may stop.
     if new.forward_to is not None:
         return await _create_forwarding(ctx, tenant, new, new.forward_to, base_url)
     with source_errors():
@@ -95,13 +97,21 @@ async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShow
     return await _with_endpoints(ctx, source, _shown(ctx, source, base_url))
 
 
-@command()
+@command(charges_itself=True)
 async def change_source(
     ctx: Context, source_id: UUID, change: SourceChange, base_url: str, secret_version: str | None = None
 ) -> SourceChanged:
     warnings = []
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
+        await forwarding.charge_change(
+            ctx,
+            source.name,
+            source,
+            change,
+            renames_types="type_prefix" in change.model_fields_set,
+            replaces_secret=change.secret is not None,
+        )
         old_vendor = source.vendor
         if change.forward_to is not None:
             if old_vendor is None:
@@ -128,13 +138,14 @@ async def change_source(
     return await _with_endpoints(ctx, source, changed, warnings, before=replace(source, vendor=old_vendor))
 
 
-@command(is_repair=True)
+@command(is_repair=True, charges_itself=True)
 async def rotate_source(
     ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
 ) -> SourceRotated:
     warnings = []
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
+        await forwarding.charge_change(ctx, source.name, rotation, replaces_secret=True)
         old_vendor = source.vendor
         if old_vendor is None:
             source, secret = await _rotate(ctx, source_id, secret_version)

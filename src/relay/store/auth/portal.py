@@ -84,3 +84,12 @@ class PortalSessions:
         row = await self._database.fetch_one("count_portal_request", tenant, quota)
         assert row is not None, "an upsert returns its row"
         return row[0], row[1]
+
+    async def use_storage(self, tenant: str, size: int, *, limit: int, refill_per_second: float) -> float | None:
+        """Add `size` to a customer's used bytes. If that would exceed `limit`, return the excess instead."""
+        if await self._database.fetch_one(
+            "use_storage_quota", tenant=tenant, size=size, limit=limit, refill=refill_per_second
+        ):
+            return None
+        used: float = await self._database.fetch_value("read_storage_quota", tenant, refill_per_second) or 0
+        return max(used + size - limit, 0)

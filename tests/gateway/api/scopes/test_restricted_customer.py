@@ -1,14 +1,19 @@
 """Try a restricted customer's key and a portal session on every route and page that the applications serve."""
 
+import json
 import re
 from dataclasses import replace
 
 import pytest
 
-from tests.extras.console.harness import Page
+from relay.domain.auth.portal import PER_MINUTE, PortalQuota
+from relay.services.storage_quota import DAILY_BYTES
+from tests.extras.console.harness import Browser, Page
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.gateway.api.scopes.applications import CREDENTIAL, SESSIONS, Site
 from tests.gateway.api.scopes.test_every_route import ALLOWED, outcome, valid_fields
+from tests.support.asgi import call
+from tests.support.credentials import bearer
 
 PRIVATE = "zebra"
 """A word in the organization's key name, and in the header, script and variable that it sets on the endpoint."""
@@ -118,7 +123,7 @@ async def test_audit_log_masks_only_outside_actors(site):
     assert f"key:{PRIVATE}-key" in await actors()
 
 
-async def test_quota_counts_only_what_a_session_can_do(site):
+async def test_quota_per_minute_counts_only_what_a_session_can_do(site):
     for route, fields in (
         ("POST /v1/keys", {"name": "more", "scopes": ["read"]}),
         ("POST /v1/sources", {"name": "more", "provider": "token"}),
@@ -126,6 +131,60 @@ async def test_quota_counts_only_what_a_session_can_do(site):
         ("GET /v1/audit", {}),
     ):
         assert outcome(await site.send("customer", route, **fields)) == "served"
-    assert not await site.harness.sql("table portal_usage")
+    assert not await site.harness.sql("select from portal_usage where quota = 'changes'")
     await site.send("customer", "POST /v1/endpoints/{id}/pause")
-    assert await site.harness.sql("table portal_usage")
+    assert await site.harness.sql("select from portal_usage where quota = 'changes'")
+
+
+WITHOUT_QUOTA = re.compile(
+    r"POST /v1/events(/batch)?|.*/acks?"  # Publishing and acknowledging.
+    r"|DELETE .*|.*/(remove|delete|revoke|erase|logout|sign-out)|.*/(replays|recoveries)/.*/cancel"  # Each works once.
+)
+
+
+async def set_usage(site, quota, used):
+    await site.harness.sql("delete from portal_usage where quota = $1", quota)
+    customer = site.organization.customers["ada"]
+    await site.harness.sql("insert into portal_usage values ($1, $2, now(), $3)", customer, quota, used)
+
+
+@pytest.mark.parametrize("who", ["customer", pytest.param("session", marks=pytest.mark.slow)])
+async def test_no_route_adds_rows_beyond_the_storage_quota(site, who):
+    tables = {name for (name,) in await site.harness.sql("select name from table_policies()")}
+    tables -= {"portal_usage", "console_sessions", "signed_requests"}  # The last two have quotas per minute.
+    count_rows = "select " + " + ".join(f"(select count(*) from {table})" for table in tables)  # noqa: S608 - names of tables
+    await set_usage(site, "storage", 2 * DAILY_BYTES)
+    public = {route for route, allowed in ALLOWED.items() if "public" in allowed}
+    growing = []
+    [(rows,)] = await site.harness.sql(count_rows)
+    for route in sorted(site.routes() - public, key=sweep_order):
+        reply = await site.send(who, route, **await sweep_fields(site, who, route))
+        assert reply.status != 500, route
+        if reply.status == 429 and route.startswith("GET"):
+            assert route.endswith("/secret")
+        before = rows
+        [(rows,)] = await site.harness.sql(count_rows)
+        if rows > before:
+            growing.append(route)
+    assert "DELETE /v1/endpoints/{id}" in growing or "DELETE /api/v1/app/{app}/endpoint/{endpoint}" in growing
+    assert [route for route in growing if not WITHOUT_QUOTA.fullmatch(route)] == []
+
+
+async def test_console_stores_a_limited_number_of_tokens(site):
+    await site.send("customer", "GET /console/settings/audit")
+    for quota in (PortalQuota.CONSOLE_SIGN_INS, PortalQuota.CONSOLE_FORMS):
+        await set_usage(site, quota, PER_MINUTE[quota])
+    reply = await site.send("customer", "POST /console/settings/keys", name="more", scopes="read", once="token")
+    assert (reply.status, await site.harness.count("signed_requests")) == (429, 0)
+    assert (await Browser(site.app).sign_in(site.tokens["customer"])).reply.status == 429
+
+
+@pytest.mark.parametrize(("who", "stored"), [("session", 0), ("admin", 1)])
+async def test_simulation_stores_no_response_for_a_session(site, who, stored):
+    await site.admin(f"PATCH /v1/tenants/{site.organization.id}", portal={"transformations": True})
+    await site.admin("POST /api/v1/app/{app}/endpoint", uid="plain", url=URL)
+    body = json.dumps({"code": SCRIPT, "eventType": "invoice.paid", "payload": {}}).encode()
+    headers = [bearer(site.tokens[who]), ("Idempotency-Key", "once")]
+    path = "/api/v1/app/ada/endpoint/plain/transformation/simulate"
+    reply = await call(site.app, "POST", path, headers=headers, body=body)
+    assert (reply.status, await site.harness.count("request_keys")) == (200, stored)

@@ -86,6 +86,8 @@ class SvixApi:
         if caller is not _UNAUTHENTICATED:
             mark_authenticated(scope)
         request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
+        if route.is_dry_run and caller.portal is not None:
+            return await route.handler(request)
         # A route that ingests events applies the idempotency key itself.
         if method == "POST" and not route.ingests and headers.get(idempotency.HEADER):
             return await idempotency.run_once(route.handler, request)

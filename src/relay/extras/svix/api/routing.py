@@ -140,6 +140,7 @@ class Route:
     permission: Permission | None
     ingests: bool
     description: Description | None
+    is_dry_run: bool = False
 
     @cached_property
     def pattern(self) -> re.Pattern[str]:
@@ -178,6 +179,7 @@ class Router:
         portal: bool = False,
         public: bool = False,
         ingests: bool = False,
+        is_dry_run: bool = False,
     ) -> Callable[[Handler], Handler]:
         """Register a handler for a method and a path below `/api/v1`, such as `GET /app/{app}`.
 
@@ -186,13 +188,18 @@ class Router:
 
         Set `ingests` if the handler appends an event. The token is then checked against cached credentials, which the
         append verifies. Such a handler applies `Idempotency-Key` itself.
+
+        Set `is_dry_run` if a POST changes nothing. No storage quota covers it, so Relay keeps no response for a
+        portal token's `Idempotency-Key`.
         """
         method, path = request_line.split()
 
         def register(handler: Handler) -> Handler:
             required = scope or (Scope.READ if method in READ_METHODS else Scope.ADMIN)
             permission = None if public else Permission(required, portal, alternatives)
-            self.routes.append(Route(method, path, handler, permission, ingests, self._descriptions.get(handler)))
+            self.routes.append(
+                Route(method, path, handler, permission, ingests, self._descriptions.get(handler), is_dry_run)
+            )
             return handler
 
         return register

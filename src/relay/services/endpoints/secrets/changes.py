@@ -35,7 +35,7 @@ from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 
 
-@command(portal=True, is_repair=True)
+@command(portal=True, is_repair=True, charges_itself=True)
 async def rotate_secret(
     ctx: Context,
     endpoint_id: UUID,
@@ -49,6 +49,7 @@ async def rotate_secret(
         overlap_seconds = given.overlap_seconds
     overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
     before = await load_endpoint(ctx, endpoint_id)
+    await ctx.use_storage(given, changes=1, replaces_secret=True)
     rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
     endpoint, secret, warning = await retry_if_changed(rotate, revisions)
     if endpoint is None:

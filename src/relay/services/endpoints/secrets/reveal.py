@@ -40,6 +40,7 @@ async def get_secret(ctx: Context, endpoint_id: UUID) -> SecretShown:
     if not DRIVERS[endpoint.config.transport].signs:
         raise reject(ErrorCode.NOT_FOUND, "A chat endpoint has no signing secret, and its token is never shown.")
     await require_readable_secret(ctx, endpoint)
+    await ctx.use_storage(changes=1)
     try:
         secret = await ctx.endpoints.reveal_secret(ctx.tenant, endpoint_id)
     except DecryptionFailed:

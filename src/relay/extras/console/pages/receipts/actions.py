@@ -37,6 +37,7 @@ from relay.extras.ui.rendering import as_json
 from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
 from relay.services.dead_letters.redrive import (
     cancel_delivery,
+    count_dead_letters,
     discard_dead_letters,
     redrive_delivery,
     redrive_receipt,
@@ -232,9 +233,9 @@ def _discard_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
 async def confirm_discard(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     receipt, consumer = await _load_selection(visit)
-    dry_run = parse_filter(DeadLettersWanted, {**_dead_letter_filter(receipt.receipt_id, consumer), "dry_run": True})
-    # The dry run supplies the cutoff time, from the service's clock.
-    counted = (await discard_dead_letters(visit.client, dry_run)).result
+    selection = parse_filter(DeadLettersWanted, _dead_letter_filter(receipt.receipt_id, consumer))
+    # The count supplies the cutoff time, from the service's clock.
+    counted = await count_dead_letters(visit.client, selection, discard=True)
     # Read the receipt again, so that the page lists every dead letter created before the cutoff.
     plan = discard_plan(await _receipt(visit), consumer)
     return await _confirm(visit, receipt, consumer, "discard", plan, until=counted.as_of)

@@ -80,7 +80,7 @@ async def patch_transformation(request: Request) -> HttpResponse:
     return NO_CONTENT
 
 
-@router.operation(f"POST {ENDPOINT}/transformation/simulate", portal=True)
+@router.operation(f"POST {ENDPOINT}/transformation/simulate", portal=True, is_dry_run=True)
 @router.describe(responses.SimulationOut, body=_SimulationIn)
 async def simulate_transformation(request: Request) -> HttpResponse:
     given = await request.json(_SimulationIn)
