@@ -23,7 +23,7 @@ from relay.settings.definitions import setting_definitions
 
 TEMPLATE = Path(__file__).with_name("limits.md.in")
 
-_PLACEHOLDER = re.compile(r"\{([\w.]+)(?:\[([\w ]+)\])?(?::(\w+))?\}")
+_PLACEHOLDER = re.compile(r"\{([\w.]+)(?:\[([\w -]+)\])?(?::(\w+))?\}")
 
 
 def reference() -> str:

@@ -165,17 +165,14 @@ async def test_problem_codes_match_error_table(harness: Harness) -> None:
     assert problem["properties"]["code"]["enum"] == [str(code) for code in ERRORS]
 
 
-@pytest.mark.parametrize(
-    ("name", "others"),
-    [("post_event", {"method_not_allowed", "not_found"}), ("receive_webhook", {"method_not_allowed"})],
-)
-def test_ingest_documents_all_its_error_codes(name, others) -> None:
+@pytest.mark.parametrize("name", ["post_event", "receive_webhook"])
+def test_ingest_documents_all_its_error_codes(name) -> None:
     files = Path(ingest.__file__).parent.rglob("*.py")
     sources = "".join(each.read_text() for each in files if (each.parent.name == "vendors") == (name != "post_event"))
     codes = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
     responses = str(operations()[name]["responses"])
-    # The other codes belong to other HTTP methods and to test events whose endpoint was removed.
-    assert {code for code in codes if f"`{code}`" not in responses} == others
+    # The other code belongs to other HTTP methods.
+    assert {code for code in codes if f"`{code}`" not in responses} == {"method_not_allowed"}
 
 
 async def test_references_and_schemas_match(harness: Harness) -> None:
