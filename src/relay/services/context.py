@@ -44,6 +44,7 @@ from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.replication.barrier import QuorumBarrier
 from relay.store.sources.sources import SourceStore
+from relay.web.auth import tenant_parameter
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError, too_many_requests
@@ -79,6 +80,8 @@ class Client:
     transaction holds locks. The apply also waits for the quorum itself.
 
     `looks_in_customers` marks an organization's API request that names no tenant. See `relay.services.owners`.
+
+    `query_string` is that of an API request. See `Context.check_tenant_parameter`.
     """
 
     deps: ServiceDeps
@@ -86,6 +89,7 @@ class Client:
     selected_tenant: str | None = None
     is_apply_step: bool = False
     looks_in_customers: bool = False
+    query_string: bytes = b""
 
 
 class Context:
@@ -179,6 +183,14 @@ class Context:
         if self.selected_tenant is not None:
             raise reject("tenant", "The Relay-Tenant header names a different tenant. Specify only one.")
         return requested
+
+    async def check_tenant_parameter(self, tenant: str) -> None:
+        """Reject the creation of a key, an endpoint or a source in `tenant` if `?tenant=` names another one."""
+        if self.client.is_apply_step:
+            return
+        authenticator, query_string = self.deps.authenticator, self.client.query_string
+        if await tenant_parameter.names_other_tenant(authenticator, self.caller, query_string, tenant, fresh=True):
+            raise ProblemError(Problem(ErrorCode.BAD_FILTER, tenant_parameter.REMEDY))
 
     async def resolve_tenants(self, requested: str | None) -> str | AllTenants:
         """Resolve a list's `tenant` filter, in which `*` stands for all the tenants that the caller can act in."""

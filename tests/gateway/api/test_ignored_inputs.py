@@ -60,7 +60,9 @@ async def test_every_ingest_format_honors_every_header(harness, organization, fo
 @pytest.mark.parametrize("format_name", FORMATS)
 @pytest.mark.parametrize("tenant", ["*", "ada"])
 async def test_ingest_accepts_and_ignores_the_tenant_parameter(harness, organization, format_name, tenant):
-    assert (await publish(harness, format_name, {}, f"?tenant={tenant}")).status == 202
+    reply = await publish(harness, format_name, {}, f"?tenant={tenant}")
+    assert reply.status == 202
+    assert ("Relay-Tenant" in reply.headers.get("relay-warning", "")) == (tenant == "ada")
     assert [row["tenant"] for row in await harness.sql("select tenant from journal")] == [organization.id]
 
 

@@ -54,7 +54,7 @@ async def export_config(client: ApiClient, params: Annotated[ConfigQuery, Query(
     ErrorCode.INVALID,
     ErrorCode.LIMIT_REACHED,
     ErrorCode.UPGRADE_IN_PROGRESS,
-    responses=problems(ErrorCode.BAD_FILTER),
+    checks_tenant=True,
     route_class=ConfigRoute,
 )
 async def apply_config(

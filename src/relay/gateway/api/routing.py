@@ -67,7 +67,7 @@ class Router:
         # Each operation's path pattern, HTTP method and required permission.
         self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
 
-    def operation(
+    def operation(  # noqa: PLR0913 - each option is a keyword
         self,
         operation_id: str,
         request_line: str,
@@ -78,13 +78,15 @@ class Router:
         route_class: type[APIRoute] = JsonRoute,
         raw: bool = False,
         model: type | None = None,
+        checks_tenant: bool = False,
     ) -> Callable[[F], F]:
         """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
 
         `operation_id` is public and must not change. `request_line` is a method and a path, such as `GET /endpoints`.
         Callers without `permission` are rejected before the body is parsed. `errors` are listed in the OpenAPI
         document. Set `raw` if `responses` declares its own content type. Set `model` to the response's model if the
-        handler serializes the response itself.
+        handler serializes the response itself. Set `checks_tenant` if its use case can reject `?tenant=`, which adds
+        that error to the document.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:
@@ -95,6 +97,7 @@ class Router:
         is_change = method not in READ_METHODS and permission.scope is Scope.ADMIN
         if (is_portal_write or is_change) and ErrorCode.RATE_LIMITED not in errors:
             errors = (*errors, ErrorCode.RATE_LIMITED)
+        documented = (*errors, ErrorCode.BAD_FILTER) if checks_tenant else errors
         pattern = compile_path(_PREFIX + path)[0]
         self.permissions.append((pattern, method, permission))
         # FastAPI infers these two arguments only if they are omitted.
@@ -112,7 +115,7 @@ class Router:
                 methods=[method],
                 operation_id=operation_id,
                 status_code=status,
-                responses={**(responses or {}), **problems(*errors)},
+                responses={**(responses or {}), **problems(*documented)},
                 # Operations that can return `bad_filter` reject unknown query parameters.
                 dependencies=[Depends(_query_check(handler))] if ErrorCode.BAD_FILTER in errors else [],
                 route_class_override=route_class,
@@ -147,7 +150,11 @@ async def request_client(request: Request) -> Client:
     caller, selected = request.scope[CALLER], request.headers.get("relay-tenant")
     names_no_tenant = selected is None and "tenant" not in request.query_params
     return Client(
-        request.app.state.deps, caller, selected, looks_in_customers=caller.is_organization and names_no_tenant
+        request.app.state.deps,
+        caller,
+        selected,
+        looks_in_customers=caller.is_organization and names_no_tenant,
+        query_string=request.scope["query_string"],
     )
 
 

@@ -157,6 +157,7 @@ async def store_endpoint(
     The returned secret is masked if Relay copied it from the source. `replacing` is the number of endpoints that the
     caller is about to remove, which do not count toward the tenant's limit.
     """
+    await ctx.check_tenant_parameter(ctx.tenant)
     inherited = await inherited_defaults(ctx)
     defaults = for_own_endpoint(inherited, new.event_types) if ctx.is_organization else inherited
     new = with_defaults(defaults, await handlers.complete_new(ctx, new))

@@ -58,6 +58,7 @@ _LISTING = paging.Paginator("sources", paging.BY_ID)
 @command()
 async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCreated:
     tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
+    await ctx.check_tenant_parameter(tenant)
     await forwarding.charge_change(ctx, new.name, new)
     await ctx.use_storage(changes=1)  # This pays for the removal, which no quota may stop.
     if new.forward_to is not None:
@@ -117,6 +118,7 @@ async def change_source(
             if old_vendor is None:
                 raise invalid_field("forward_to", _NEEDS_PROVIDER)
             forwarding.check_url(ctx, change.forward_to)
+            await ctx.check_tenant_parameter(ctx.tenant)  # The handler is created only after the source has changed.
         if old_vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:

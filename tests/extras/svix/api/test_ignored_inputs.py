@@ -56,3 +56,12 @@ def test_ignored_message_headers_are_documented(api, app):
         if api.post(f"/app/{app}/msg", json=message, headers={name: UNSATISFIABLE[name]}).is_success
     }
     assert ignored == documented("Svix message headers")
+
+
+def test_tenant_parameter_that_names_another_application(api, app, receiver):
+    api.post("/app", json={"name": "Other", "uid": "other"}).raise_for_status()
+    for tenant, status in (("other", 400), ("ada", 201), ("unknown", 201)):
+        params = {"tenant": tenant}
+        assert api.post(f"/app/{app}/endpoint", json={"url": receiver.url()}, params=params).status_code == status
+        published = api.post(f"/app/{app}/msg", json=MESSAGE | {"eventId": None}, params=params)
+        assert (published.status_code, "relay-warning" in published.headers) == (202, status == 400)

@@ -85,7 +85,8 @@ class SvixApi:
         caller = await self._authenticate(route, headers)
         if caller is not _UNAUTHENTICATED:
             mark_authenticated(scope)
-        request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
+        client = Client(self._deps, caller, query_string=scope["query_string"])
+        request = Request(client, parameters, headers, scope, body, self._reader)
         if route.is_dry_run and caller.portal is not None:
             return await route.handler(request)
         # A route that ingests events applies the idempotency key itself.

@@ -29,7 +29,7 @@ _CLOUDEVENT: dict[str, Any] = {
 
 _WARNING = {
     "Relay-Warning": {
-        "description": "Names the request's unknown `Relay-` headers. They do not prevent Relay from storing events.",
+        "description": "Names unknown `Relay-` headers, or an ignored `tenant` parameter. Relay still stores events.",
         "schema": {"type": "string"},
     }
 }

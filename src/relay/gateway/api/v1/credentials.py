@@ -27,7 +27,15 @@ router = Router("credentials")
 _ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
 
 
-@router.operation("create_key", "POST /keys", keys.create_key.permission, *_ERRORS, ErrorCode.FIRST_KEY, status=201)
+@router.operation(
+    "create_key",
+    "POST /keys",
+    keys.create_key.permission,
+    *_ERRORS,
+    ErrorCode.FIRST_KEY,
+    status=201,
+    checks_tenant=True,
+)
 async def create_key(client: ApiClient, body: KeyNew, response: Response) -> KeyCreated:
     """Create an API key. Its secret is shown only in this response. Once the first key exists, requests must be
     authenticated.

@@ -129,7 +129,7 @@ class BatchHandler(IngestHandler):
             raise ProblemError(problem)
         if is_cloudevents:
             _raise_cloudevents_error(outcomes)
-        return self._response(outcomes)
+        return await self._senders.warn_of_other_tenant(self._response(outcomes), request_caller, scope["query_string"])
 
     async def _authenticate(self, scope: Scope, headers: Headers, request_body: RequestBody) -> Authenticated:
         """Authenticate in the credential's own tenant, because each event can name another one."""

@@ -30,9 +30,11 @@ from relay.web.auth.caller import (
 )
 from relay.web.auth.certificates import Peer
 from relay.web.auth.signature_reuse import SignatureReuseGuard
+from relay.web.auth.tenant_parameter import warn_of_other_tenant
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.outages import outage_problem
 from relay.web.problems import Problem, ProblemError
+from relay.web.responses import HttpResponse
 
 _SEND_AGAIN = "Send the event again in a moment."
 
@@ -70,6 +72,9 @@ class IngestAuth:
             return await self._authenticator.switch(caller, tenants)
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
+
+    async def warn_of_other_tenant(self, response: HttpResponse, caller: Caller, query: bytes) -> HttpResponse:
+        return await warn_of_other_tenant(response, self._authenticator, caller, query)
 
     async def with_current_customer(self, caller: Caller) -> Caller:
         """Look the caller's customer up again, because its uid may now belong to another customer.

@@ -81,7 +81,7 @@ class EventHandler(IngestHandler):
         authenticated = await self._senders.authenticate(get_peer(scope), headers, request_body, self._body_reader)
         request = _Request(headers, scope["headers"], request_body, now, arrived, trace, authenticated.body)
         try:
-            return await self._publish(request, authenticated)
+            response = await self._publish(request, authenticated)
         except ProblemError as error:
             # The cache may have an outdated customer, or an outdated `type_from` (where the source sends the event
             # type). If so, nothing was stored, so start again.
@@ -92,7 +92,11 @@ class EventHandler(IngestHandler):
                 caller = await self._senders.with_changed_type_from(authenticated.caller)
             if caller is None:
                 raise
-        return await self._publish(request, structs.replace(authenticated, caller=caller))
+            authenticated = structs.replace(authenticated, caller=caller)
+            response = await self._publish(request, authenticated)
+        if query := scope["query_string"]:
+            return await self._senders.warn_of_other_tenant(response, authenticated.caller, query)
+        return response
 
     async def _parse(self, request: _Request, authenticated: Authenticated) -> tuple[PostedEvent, int]:
         """Return the request's event, and how many Relay instances it has passed through."""

@@ -37,6 +37,7 @@ from relay.services.publisher import NewMessage, Published
 from relay.store.svix.messages import Message, MessageStore
 from relay.web.auth.authenticator import TENANT
 from relay.web.auth.caller import CUSTOMER_CHANGED
+from relay.web.auth.tenant_parameter import warn_of_other_tenant
 from relay.web.ignored_headers import warn_of_ignored
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
@@ -143,10 +144,14 @@ def _decode_message(body: bytes) -> dict[str, Any]:
 @router.operation("POST /app/{app}/msg", Scope.INGEST, ingests=True)
 @router.describe(responses.MessageOut, 202, body=MessageIn, query=ContentQuery)
 async def create_message(request: Request) -> HttpResponse:
-    return warn_of_ignored(await _create_message(request), request.headers, _USED_HEADERS)
+    client, response = await _create_message(request)
+    if (query := request.client.query_string) not in _USUAL_QUERIES:
+        response = await warn_of_other_tenant(response, client.deps.authenticator, client.caller, query)
+    return warn_of_ignored(response, request.headers, _USED_HEADERS)
 
 
-async def _create_message(request: Request) -> HttpResponse:
+async def _create_message(request: Request) -> tuple[Client, HttpResponse]:
+    """Publish the message. Return the client that acted in its application, and the response."""
     deps = request.client.deps
     arrived = deps.runtime.monotonic()
     with_content = _USUAL_QUERIES.get(request.scope["query_string"])
@@ -182,14 +187,14 @@ async def _create_message(request: Request) -> HttpResponse:
         )
         if earlier is None:
             raise not_found("message")
-        return respond(message_out(earlier), 202)
+        return client, respond(message_out(earlier), 202)
     payload = new.payload if with_content else None
     message = Message(
         published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags, deliver_at=new.deliver_at
     )
     # Validation has shown that `payload` is a JSON object, but a `rawPayload` can be any text.
     is_known_object = with_content and raw_payload is None
-    return respond(message_out(message, msgspec.Raw(new.payload) if is_known_object else None), 202)
+    return client, respond(message_out(message, msgspec.Raw(new.payload) if is_known_object else None), 202)
 
 
 def _read_deliver_at(request: Request, given: MessageIn) -> datetime | None:
