@@ -5,9 +5,12 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import AsyncIterator
+from uuid import uuid4
 
 import pytest
 
+from relay.domain.auth.audit import AuditActor
+from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, Transformation
 from relay.domain.transformations.script import Script
 from relay.store.auth.credentials import CredentialStore
@@ -74,6 +77,16 @@ async def run_leave_script(connection: Connection) -> None:
 async def test_tenant_is_copied_unchanged(source: Harness, target: Harness, database_dsn: str, target_dsn: str) -> None:
     assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
     assert await target.endpoints.list(TENANT, limit=10) == await source.endpoints.list(TENANT, limit=10)
+
+
+async def test_revoked_secrets_stay_revoked(source, target, database_dsn, target_dsn):
+    endpoint_id = await source.add_endpoint(tenant=TENANT)
+    store = source.endpoints.with_author(AuditActor("key:admin", TENANT, uuid4()))
+    await store.rotate_secret(TENANT, endpoint_id, secret_id=uuid4(), secret=Secret("new"), overlap_seconds=0)
+    assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
+    moved = await target.endpoints.revoked_secrets(TENANT, endpoint_id)
+    assert moved.fingerprints
+    assert moved == await store.revoked_secrets(TENANT, endpoint_id)
 
 
 async def test_vendor_sources_keep_their_urls_and_secrets(source, target, database_dsn, target_dsn):

@@ -70,9 +70,10 @@ async def test_only_the_stale_file_is_blamed_for_undoing_a_rotation(harness, sec
     assert await apply(harness, section, TWO) == ["other", "new overlap"]
 
 
-async def test_restoring_a_sources_revoked_secret_warns_and_the_remedy_revokes_it_again(harness):
+async def test_restoring_a_sources_earlier_revocation_warns_and_the_remedy_revokes_it_again(harness):
     await apply(harness, "sources", ONE)
     source = await show(harness, "sources")
+    await patch(harness, source, secret=THREE)
     await patch(harness, source, secret=TWO)
     await patch(harness, source, keep_rejected=False)
     assert await apply(harness, "sources", ONE) == ["outside change", "new overlap"]
@@ -81,13 +82,14 @@ async def test_restoring_a_sources_revoked_secret_warns_and_the_remedy_revokes_i
     assert await secrets(harness, source) == [TWO]
 
 
-async def test_restoring_an_endpoints_revoked_secret_warns_and_the_remedy_revokes_it_again(harness):
+async def test_restoring_an_endpoints_earlier_revocation_warns_and_the_remedy_revokes_it_again(harness):
     await apply(harness, "endpoints", ONE)
+    await replace_outside(harness, "endpoints", THREE, overlap_seconds=0)
     await replace_outside(harness, "endpoints", TWO, overlap_seconds=0)
     assert await apply(harness, "endpoints", ONE) == ["outside change", "new overlap"]
     await apply(harness, "endpoints", TWO)
     assert await apply(harness, "endpoints", TWO, overlap_seconds=0) == []
-    assert await apply(harness, "endpoints", THREE) == ["new overlap"]
+    assert await apply(harness, "endpoints", ONE) == ["new overlap"]
 
 
 async def test_a_sources_first_secret_replaces_nothing(harness):

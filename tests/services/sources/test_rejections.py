@@ -48,7 +48,11 @@ async def payloads(harness):
 async def stored(harness):
     """Return the number of rejections, after checking that each has one key."""
     count = await sql(harness, "select count(*) from rejections")
-    assert await sql(harness, "select count(*) from secrets where created_at = 'infinity'") == count
+    keys = (
+        "select count(*) from secrets"
+        " where created_at = 'infinity' and id not in (select revocations_id(id) from sources)"
+    )
+    assert await sql(harness, keys) == count
     return count
 
 

@@ -26,6 +26,7 @@ from relay.store.auth.versions import bump_credentials, exclude_applies, require
 from relay.store.db.calls import Connection, on, read_row
 from relay.store.db.database import Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
+from relay.store.encryption.revocations import RevocationStore
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.rows import read_transport
 from relay.store.history.signals import delete_tenant_signals
@@ -99,6 +100,9 @@ class CredentialStore:
     def with_author(self, author: AuditActor) -> CredentialStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
         return CredentialStore(self.database, self.vault, author)
+
+    def revocations(self, tenant: str, source_id: UUID) -> RevocationStore:
+        return RevocationStore(self.vault, self._author, tenant, source_id)
 
     async def create_key(  # noqa: PLR0913 - one argument per column
         self,

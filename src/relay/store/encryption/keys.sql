@@ -50,6 +50,17 @@ from key_marks m where m.key_id = any ($1::bytea[]) order by m.sealed for share;
 -- Wait for transactions that are storing secrets, and block new ones.
 select m.sealed as ciphertext, m.key_id from key_marks m where m.retired_at is null order by m.sealed for update;
 
+-- name: delete_secret
+-- parameters: id
+-- index: secrets_pkey
+delete from secrets k where k.id = $1;
+
+-- name: keep_secret
+-- parameters: id
+-- index: secrets_pkey
+-- Like a rejection's key, the secret never ages, so that no release prunes it as unused.
+update secrets k set created_at = 'infinity' where k.id = $1;
+
 -- name: count_secrets_by_key
 -- parameters:
 -- index:

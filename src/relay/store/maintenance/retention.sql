@@ -97,6 +97,8 @@ with obsolete as materialized (
        or ((e.secret_id is not null or e.config_secret_id is not null) and r.removed)
     limit $1
     for no key update of e skip locked
+), revocations as (
+    delete from secrets k where k.id = any (array(select revocations_id(o.id) from obsolete o where o.removed))
 )
 update endpoints e
 set previous_secret_id = null, previous_secret_expires_at = null,
@@ -128,6 +130,9 @@ with obsolete as materialized (
     for no key update skip locked
 ), token_keys as (
     delete from secrets k where k.id = any (array(select o.id from obsolete o where o.removed_at is not null))
+), revocations as (
+    delete from secrets k
+    where k.id = any (array(select revocations_id(o.id) from obsolete o where o.removed_at is not null))
 )
 update sources s
 set previous_secret_id = null, previous_secret_sha256 = null, previous_secret_expires_at = null,

@@ -16,6 +16,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, source_changes
 from relay.domain.auth.credentials import Proof, SourceConfig, hash_secret
+from relay.domain.auth.revocations import Revocations
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import (
     Activity,
@@ -129,6 +130,9 @@ class SourceStore:
     async def vendor_secrets(self, tenant: str) -> dict[str, VendorSecret]:
         """Return the tenant's vendor sources by name."""
         return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self._vault)
+
+    async def revoked_secrets(self, tenant: str, source_id: UUID) -> Revocations:
+        return await self._credentials.revocations(tenant, source_id).read(self._database)
 
     async def source_replaced_at(self, tenant: str, name: str) -> datetime | None:
         """Return when the source's name last passed to the secret of another vendor account, or None if it never did.

@@ -42,17 +42,6 @@ order by s.removed_at desc limit 10;
 -- The key of a source's token headers is the secret that has the source's ID.
 select k.id, k.ciphertext from secrets k where k.id = any ($1::uuid[]) order by array_position($1, k.id);
 
--- name: delete_token_key
--- parameters: source id
--- index: secrets_pkey
-delete from secrets k where k.id = $1;
-
--- name: keep_token_key
--- parameters: source id
--- index: secrets_pkey
--- Like a rejection's key, it never ages, so that no release prunes it as unused.
-update secrets k set created_at = 'infinity' where k.id = $1;
-
 -- name: source_replaced_at
 -- parameters: tenant, name
 -- index:

@@ -32,7 +32,7 @@ from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
 from relay.domain.filters.quoted_numbers import quoted_number_warnings
-from relay.extras.config_files.services import handlers, links
+from relay.extras.config_files.services import handlers, links, revoked
 from relay.extras.config_files.services.endpoint_export import (
     ED25519_KEY_TYPE,
     MASKED_SECRET,
@@ -194,6 +194,9 @@ async def _plan_creation(
     await transformation_rules.check_given(ctx, None, new.transformation)
     access.check_operator_fields(ctx, config)
     secret = validation.read_secret(new)
+    if await revoked.skips_endpoint_secret(ctx, plan, None, config, secret):
+        del fields["secret"]
+        return await _plan_creation(ctx, plan, tenant, fields, replacing)
     # Add the fields that the entry implies: its link, a handler's rules and the tenant's default channels.
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
     source = implied.get("source", config.source)
@@ -249,11 +252,7 @@ async def _plan_change(
     nulls = {name for name in _OMITTED_IF_NULL if fields.get(name) is None}
     fields = {name: value for name, value in fields.items() if name not in nulls}
     fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
-    requested = parse_body(EndpointChange, fields)
-    if requested.headers:
-        fields["headers"] = _with_plain_values(requested.headers, old)
-        requested = parse_body(EndpointChange, fields)
-    new = await _config_after(ctx, endpoint, requested)
+    fields, new = await _resolve_credentials(ctx, plan, endpoint, fields)
     conflict_fixes = links.check_conflicts(plan, fields, old, new)  # This may turn off `sign_as_vendor`.
     fields, new = fields | conflict_fixes, replace(new, **conflict_fixes)
     _warn_of_change(plan, tenant, endpoint, new)
@@ -261,6 +260,8 @@ async def _plan_change(
 
     secret_request = _secret_request(secret_text, overlap)
     new_secret = None if secret_request is None else validation.read_rotation(new, secret_request)
+    if await revoked.skips_endpoint_secret(ctx, plan, endpoint, new, new_secret):
+        secret_request, new_secret, overlap = None, None, None
     links.check_link(plan, fields, old, new)
     links.check_secret(plan, fields, new, new_secret)
     links.check_signing(plan, old, new, new_secret)
@@ -288,6 +289,21 @@ async def _plan_change(
     elif format_rotation and (old.hmac or new.hmac) and not format_rotation.overlap_seconds:
         plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
     return new
+
+
+async def _resolve_credentials(
+    ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fields
+) -> tuple[Fields, EndpointConfig]:
+    """Replace masked headers and revoked credentials with the stored ones. Return the fields and their result."""
+    requested = parse_body(EndpointChange, fields)
+    if requested.headers:
+        fields["headers"] = _with_plain_values(requested.headers, endpoint.config)
+        requested = parse_body(EndpointChange, fields)
+    new = await _config_after(ctx, endpoint, requested)
+    allowed = await revoked.without_revoked_credentials(ctx, plan, endpoint, new, fields)
+    if allowed != fields:
+        new = await _config_after(ctx, endpoint, parse_body(EndpointChange, allowed))
+    return allowed, new
 
 
 async def _config_after(ctx: Context, endpoint: Endpoint, requested: EndpointChange) -> EndpointConfig:

@@ -59,6 +59,8 @@ class Plan:
     invalid_sources: set[str] = field(default_factory=set)  # The sources whose entries have errors.
     # When each secret was changed outside an apply, by source or endpoint ID. It is read from the audit log on demand.
     outside_secret_changes: dict[str, datetime] | None = None
+    # The warning of each entry whose secret was revoked. Its errors repeat it, as they may concern the kept secret.
+    kept_secrets: dict[Path, str] = field(default_factory=dict)
     # The path of the `forward_to` that generated each endpoint entry or field. Errors are reported at that path.
     origins: dict[Path, Path] = field(default_factory=dict)
 
@@ -113,6 +115,8 @@ class Plan:
                 raise
             listed: Any = error.problem.extra.get("errors") or [{"pointer": "", "detail": error.problem.detail}]
             self.errors += (FieldError(self._locate(path, item["pointer"]), item["detail"]) for item in listed)
+            if path in self.kept_secrets:
+                self.reject(path, self.kept_secrets[path])
 
     def _locate(self, path: Path, inner: str) -> str:
         """Return an error's JSON Pointer in the request. `inner` is its pointer within the entry at `path`."""

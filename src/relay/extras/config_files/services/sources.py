@@ -30,6 +30,7 @@ from relay.domain.vendors.options import (
 )
 from relay.extras.config_files.services.models import MAX_ENTRIES, ConfigDiff, Fields
 from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
+from relay.extras.config_files.services.revoked import skips_source_secret
 from relay.extras.config_files.services.secrets import warn_of_source_secret
 from relay.services.context import Client, Context
 from relay.services.credentials.changes import FIRST_KEY
@@ -223,6 +224,8 @@ async def _check_vendor_change(
     replaces it at once instead, and the new fields include a masked `secret`.
     """
     secret = vendors.read_secret(vendor.provider, requested)
+    if await skips_source_secret(ctx, plan, source.name, secret):
+        secret = None
     has_new_secret = secret is not None and secret != vendor.secret
     overrides = changed_overrides(vendor.provider, vendor.overrides, requested.overrides())
     new = _keep_equivalent(vendor, vendor.overrides, overrides)

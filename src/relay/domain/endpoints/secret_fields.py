@@ -1,0 +1,59 @@
+"""Find the secrets in an endpoint's configuration, by their place in a configuration file's entry.
+
+A header, a variable or a URL often holds an ordinary setting. It counts as a secret only if it looks like one.
+"""
+
+from __future__ import annotations
+
+import re
+from urllib.parse import urlsplit
+
+from relay.domain.auth.revocations import FieldPath, SecretsByField
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import is_credential
+from relay.domain.egress.masking import mask_tokens
+from relay.domain.endpoints.config import EndpointConfig
+
+_URL_SEPARATOR = re.compile("[/?&]")
+
+
+def sensitive_values(config: EndpointConfig) -> dict[FieldPath, str]:
+    """Return the value of each field that can hold a secret. Header names are lowercase."""
+    values: dict[FieldPath, str] = {("url",): config.url}
+    for name, value in config.headers.items():
+        values["headers", name.lower()] = value
+    if config.tls and config.tls.client_key:
+        values["tls", "client_key"] = config.tls.client_key.expose()
+    if config.oauth2:
+        values["oauth2", "token_url"] = config.oauth2.token_url
+        values["oauth2", "client_secret"] = config.oauth2.client_secret.expose()
+        for name, value in config.oauth2.params.items():
+            values["oauth2", "params", name] = value
+    if config.transformation:
+        for name, value in config.transformation.script.variables.items():
+            values["transformation", "variables", name] = value
+    for name, credential in config.credentials.items():
+        for part, secret in credential.secrets.items():
+            values[name, part] = secret.expose()
+    return values
+
+
+def find_secrets(config: EndpointConfig) -> SecretsByField:
+    """Return the secrets in each field. Those of a URL are its tokens, so that the rest of it can change."""
+    secrets: dict[FieldPath, set[Secret]] = {}
+    for path, value in sensitive_values(config).items():
+        if path in (("url",), ("oauth2", "token_url")):
+            tokens = set(_URL_SEPARATOR.split(value)) - set(_URL_SEPARATOR.split(mask_tokens(value)))
+            secrets[path] = set(map(Secret, tokens))
+        elif path[0] in config.credentials or is_credential(path[-1], value):
+            secrets[path] = {Secret(value)}
+    return secrets
+
+
+def revocable_secrets(old: EndpointConfig, new: EndpointConfig) -> SecretsByField:
+    """Return the secrets that a change revokes unless it keeps them.
+
+    A move to another host revokes none. A file that moves the endpoint back must not send it the new host's secrets.
+    """
+    has_same_host = urlsplit(old.url).netloc == urlsplit(new.url).netloc
+    return find_secrets(old) if has_same_host else {}
