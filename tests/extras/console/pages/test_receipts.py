@@ -603,13 +603,13 @@ async def test_discard_preview_includes_delivery_that_dies_during_render(
     harness: ConsoleHarness, browser: Browser, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     accepted = await pending_event(harness.relay)
-    discard = actions.discard_dead_letters
+    count = actions.count_dead_letters
 
-    async def dying(*args: Any) -> Any:
+    async def dying(*args: Any, **options: Any) -> Any:
         await dead_letter_pending(harness)
-        return await discard(*args)
+        return await count(*args, **options)
 
-    monkeypatch.setattr(actions, "discard_dead_letters", dying)
+    monkeypatch.setattr(actions, "count_dead_letters", dying)
     page = await browser.get(f"{path(accepted)}/discard")
     assert (page.values("data-affected"), page.values("data-unaffected")) == (["ledger"], [])
 
