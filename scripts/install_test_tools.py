@@ -38,6 +38,7 @@ DEBIAN_PACKAGES = (
     "prometheus",
     "redis-server",
     "ruby",
+    "shellcheck",
 )
 # The parts of the `python` base image that the Dockerfile and Relay use.
 BASE_IMAGE_PACKAGES = (
