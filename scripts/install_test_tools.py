@@ -10,6 +10,7 @@ This module needs only the standard library, so it can run while pip is still fi
 from __future__ import annotations
 
 import argparse
+import hashlib
 import os
 import re
 import shutil
@@ -60,6 +61,13 @@ BASE_IMAGE_PACKAGES = (
 # Debian 12 has no Compose 2 or buildx. These programs from Debian 13 run on Debian 12, but its runc does not.
 ENGINE_RELEASE = "trixie"
 ENGINE_PACKAGES = ("containerd", "docker-buildx", "docker-cli", "docker-compose", "docker.io", "tini")
+# The Debian releases of the test servers, with their Python versions.
+SERVER_RELEASES = {"bookworm": "3.11", "trixie": "3.13"}
+SERVER_BOOTSTRAP_PACKAGES = ("?essential", "apt", "mawk")
+SERVER_PACKAGES = (
+    *("ca-certificates", "dbus", "git", "iproute2", "procps", "systemd-sysv", "tzdata"),  # A new server has these.
+    *("caddy", "curl", "jq", "python3-venv", "restic"),
+)
 NPM_PACKAGES = (
     "@octokit/webhooks-examples@7.6.1",
     "@octokit/webhooks-methods@6.0.0",
@@ -302,12 +310,62 @@ def install_python_root(dockerfile: str, target: Path) -> None:
 
 def download_image_wheels(target: Path) -> None:
     """Download the wheels that the Dockerfile installs, in this version and in the previous release."""
-    download = (sys.executable, "-m", "pip", "download", "--no-deps", "--only-binary=:all:", "--dest", target)
     for read in (read_current, read_previous):
         python, _ = base_image(read("Dockerfile"))
-        pins = re.findall(r"^\S+==\S+", read("requirements.lock"), re.MULTILINE)
-        pins += re.findall(r"^setuptools==\S+", read("requirements/dev.lock"), re.MULTILINE)
-        run(*download, f"--python-version={python}", *pins)
+        download_locked_wheels(python, read, target)
+
+
+def download_locked_wheels(python: str, read: Callable[[str], str], target: Path) -> None:
+    pins = re.findall(r"^\S+==\S+", read("requirements.lock"), re.MULTILINE)
+    pins += re.findall(r"^setuptools==\S+", read("requirements/dev.lock"), re.MULTILINE)
+    download = (sys.executable, "-m", "pip", "download", "--no-deps", "--only-binary=:all:", "--dest", target)
+    run(*download, f"--python-version={python}", *pins)
+
+
+def install_server(target: Path) -> None:
+    """Download everything that a test server installs: Debian's packages, and the wheels of both versions of Relay."""
+    with ThreadPoolExecutor() as pool:
+        steps = [pool.submit(mirror_debian, release, target / release) for release in SERVER_RELEASES]
+        for python in SERVER_RELEASES.values():
+            for read in (read_current, read_previous):
+                download_locked_wheels(python, read, target / "wheels")
+        for step in steps:
+            step.result()
+
+
+def mirror_debian(release: str, target: Path) -> None:
+    """Create an apt repository in `packages`, and unpack enough of Debian in `root` for dpkg to install the rest."""
+    root, repository = target / "root", target / "packages"
+    repository.mkdir(parents=True)
+    with tempfile.TemporaryDirectory() as scratch:
+        archives = Path(scratch, "cache/archives")
+        apt = private_apt(scratch, os.devnull)
+        apt += release_options(apt, release, scratch)
+        download = (*apt, "install", "--download-only", "--yes", "--no-install-recommends")
+        run(*apt, "update")
+        run(*download, *SERVER_BOOTSTRAP_PACKAGES)
+        shutil.copytree(archives, root / "bootstrap")
+        extract_packages(archives, root)
+        merge_usr(root)
+        run(*download, *SERVER_BOOTSTRAP_PACKAGES, *SERVER_PACKAGES)
+        with (repository / "Packages").open("w") as index:
+            for archive in archives.glob("*.deb"):
+                name = archive.name.replace("%", "_")  # apt reads the name as part of a URL.
+                content = archive.read_bytes()
+                (repository / name).write_bytes(content)
+                digest = hashlib.sha256(content).hexdigest()
+                index.write(run("dpkg-deb", "--field", archive))
+                index.write(f"Filename: ./{name}\nSize: {len(content)}\nSHA256: {digest}\n\n")
+
+
+def merge_usr(root: Path) -> None:
+    """Make `/bin` and its like links into `/usr`, as Debian's installer does."""
+    for name in ("bin", "sbin", "lib", "lib64"):
+        directory = root / name
+        if directory.is_dir() and not directory.is_symlink():
+            shutil.copytree(directory, root / "usr" / name, symlinks=True, dirs_exist_ok=True)
+            shutil.rmtree(directory)
+            directory.symlink_to(f"usr/{name}")
 
 
 def install_kubernetes(target: Path) -> None:
@@ -397,6 +455,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "npm": install_npm,
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
     "schemathesis": install_schemathesis,
+    "server": install_server,
     "sqlalchemy": install_sqlalchemy,
     "ssh": install_ssh,
     "svix": install_svix,

@@ -3,12 +3,14 @@
 import pytest
 
 from tests.system.containers.clones import Clone
-from tests.system.containers.engine import USES_OWN_ENGINE, own_engine, private_engine
+from tests.system.containers.engine import USES_OWN_ENGINE, build_stand_ins, own_engine, private_engine
 
 
 @pytest.fixture(scope="session")
 def engine(tmp_path_factory):
     with own_engine() if USES_OWN_ENGINE else private_engine(tmp_path_factory.mktemp("engine")) as started:
+        if not USES_OWN_ENGINE:
+            build_stand_ins(started)
         yield started
 
 

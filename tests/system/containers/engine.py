@@ -141,7 +141,6 @@ def private_engine(directory):
 
         try:
             wait_until(f"Docker responds; see {log.name}", responds)
-            _build_stand_ins(engine, tools)
             yield engine
         finally:
             daemon.communicate(timeout=WAIT_SECONDS)
@@ -149,8 +148,9 @@ def private_engine(directory):
     assert daemon.returncode == 0, Path(log.name).read_text()
 
 
-def _build_stand_ins(engine, tools):
+def build_stand_ins(engine):
     """Give each stand-in the tags that the files of this version and of the previous release name."""
+    tools = downloaded("engine").resolve()
     load = 'tar --create --directory "$1" . --directory "$2" image-wheels | docker import - "$3"'
     wheels_parent = downloaded("image-wheels").resolve().parent
     for root in ("base", "previous-base"):

@@ -18,6 +18,11 @@ for controllers in $(cut -d : -f 2 /proc/self/cgroup); do
   mkdir "/sys/fs/cgroup/${controllers#name=}"
   mount -t cgroup -o "$controllers" cgroup "/sys/fs/cgroup/${controllers#name=}"
 done
+# With this mount, each container also gets its own version 2 cgroup, which systemd needs.
+if grep -q '^0::' /proc/self/cgroup; then
+  mkdir /sys/fs/cgroup/unified
+  mount -t cgroup2 cgroup /sys/fs/cgroup/unified
+fi
 
 echo '{}' > /run/daemon.json
 dockerd --config-file /run/daemon.json --host "$DOCKER_HOST" --data-root "$directory/state" \

@@ -1,0 +1,101 @@
+"""Debian servers with a real systemd, apt and pip, as containers of the private engine.
+
+A server installs its packages from `.tools/server`, and can reach only the engine's network. It is not privileged:
+`/proc/sys` and `/sys` are read-only, it has none of the machine's devices, and it cannot set the clock.
+"""
+
+import json
+import tempfile
+from pathlib import Path
+from shlex import quote
+
+from tests.support.releases import RELEASES
+from tests.support.tools import downloaded
+from tests.system.containers.engine import wait_until
+
+HERE = Path(__file__).parent
+DEBIAN_12, DEBIAN_13 = "bookworm", "trixie"
+HOST = "hooks.localhost"  # Caddy uses its internal certificate authority for this name.
+TEAM_ADDRESS = "172.17.0.1"  # The test's own address on the engine's network.
+CLONE = "/root/relay"
+# The last release whose tutorial built a server step by step.
+HAND_BUILT = next(release for release in RELEASES if release.version == "0.7.0")
+BOOT_OPTIONS = (
+    "--cap-add=SYS_ADMIN",  # systemd builds each service's sandbox from mounts.
+    "--cap-add=NET_ADMIN",  # Caddy's unit asks for it.
+    "--cap-add=SYS_PTRACE",  # Root can see which process has a port.
+    "--cgroupns=private",
+    "--env=container=docker",
+    "--shm-size=1g",
+    "--stop-signal=SIGRTMIN+3",
+    "--tmpfs=/run:mode=755",
+    f"--add-host={HOST}:127.0.0.1",
+)
+
+
+def _mirror_option():
+    return f"--volume={downloaded('server').resolve()}:/mirror:ro"
+
+
+def server_image(engine, release):
+    """Return the name of the release's image, which the first call builds."""
+    image = f"server-{release}"
+    if not engine.names("image", image):
+        builder = engine.new_name()
+        load = 'tar --create --directory "$1" . | docker import - "$2"'
+        engine.run("bash", "-o", "pipefail", "-c", load, "bash", downloaded("server") / release / "root", builder)
+        script = (HERE / "bootstrap.sh").read_text()
+        engine.docker("run", f"--name={builder}", _mirror_option(), builder, "sh", "-ec", script, "sh", release)
+        engine.docker("commit", builder, image)
+        engine.docker("rm", builder)
+    return image
+
+
+class Server:
+    """One server. `variables` are exported in root's shell."""
+
+    def __init__(self, engine, name):
+        self.engine = engine
+        self.name = name
+        self.variables = {}
+
+    def boot(self, image):
+        script = (HERE / "boot.sh").read_text()
+        options = ("--detach", f"--name={self.name}", f"--workdir={CLONE}", _mirror_option(), *BOOT_OPTIONS)
+        self.engine.docker("run", *options, image, "sh", "-ec", script)
+        self.wait_for_systemd()
+
+    def wait_for_systemd(self):
+        def has_started():
+            assert self.engine.inspect(self.name)["State"]["Running"], self.engine.logs(self.name)
+            return self.run("systemctl is-system-running", check=False).stdout.strip() in {"running", "degraded"}
+
+        wait_until("systemd has started", has_started)
+
+    def copy_clone(self, clone):
+        """Give root a clone with the tags `current`, which is checked out, and `0.7.0`."""
+        tags = (f"{clone.current}:refs/tags/current", f"{HAND_BUILT.commit}:refs/tags/{HAND_BUILT.version}")
+        with tempfile.TemporaryDirectory() as directory:
+            clone.git("init", directory)
+            clone.git("-C", directory, "fetch", "--depth=1", clone.directory, *tags)
+            self.engine.docker("cp", f"{directory}/.git", f"{self.name}:{CLONE}")
+        self.run("git checkout --force current")
+
+    def run(self, script, check=True):
+        """Run a script as root, in the clone. It stops at the first command that fails."""
+        exported = [f"--env={name}={value}" for name, value in self.variables.items()]
+        return self.engine.run(
+            "docker", "exec", *exported, self.name, "bash", "-eo", "pipefail", "-c", script, check=check
+        )
+
+    def output(self, script):
+        return self.run(script).stdout.strip()
+
+    def json(self, script):
+        return json.loads(self.output(script))
+
+    def append(self, path, text):
+        self.run(f"printf '%s\\n' {quote(text)} >> {path}")
+
+    def address(self):
+        return self.engine.inspect(self.name)["NetworkSettings"]["IPAddress"]
