@@ -176,6 +176,7 @@ def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.Telem
         h.BacklogLimited: h.BacklogLimited("a", "ep_1", "acct_a", h.BacklogLimit.RATE_LIMIT, 10, 90, 9, "relay"),
         t.EventsAccepted: t.EventsAccepted(1, 2, 1),
         t.QuorumLost: t.QuorumLost("no standby confirms"),
+        t.ClockSetBack: t.ClockSetBack(32400.0),
         t.QuorumRegained: t.QuorumRegained(1.5),
         t.DiskSpaceLow: t.DiskSpaceLow(1, 2.5, "Add space."),
         t.DiskFilled: t.DiskFilled(0, "Add space."),
