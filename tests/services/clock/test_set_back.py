@@ -247,6 +247,18 @@ async def test_rate_limit_of_a_tenant_refills(sim):
     assert await minutes_until(sim, "refilled_at", "event_buckets") == []
 
 
+@pytest.mark.usefixtures("app")
+async def test_batch_does_not_read_the_whole_backlog(sim):
+    await sim.harness.post_batch(500)
+    read = "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname like 'deliveries%'"
+    batch = "select shift_rows(row('1 hour', 'epoch', 'epoch'), 'deliveries', $1::text::jsonb, 10)::text"
+    async with sim.harness.database.transaction() as connection:
+        before = await connection.fetchval(read)
+        reached = await connection.fetchval(batch, None)
+        await connection.fetchval(batch, reached)
+        assert 20 <= await connection.fetchval(read) - before < 200
+
+
 UNSHIFTED_TIMES = """
 select c.relname, a.attname from pg_attribute a
 join pg_class c on c.oid = a.attrelid and c.relname in (select name from table_policies())

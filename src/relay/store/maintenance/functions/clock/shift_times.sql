@@ -108,10 +108,11 @@ language plpgsql set enable_sort = off set enable_incremental_sort = off as $$
 declare
     target record;
     is_next text := 'true';
-    -- Each condition on deliveries selects an index, so that finished deliveries are not read.
+    -- Each condition on deliveries selects an index, so that finished deliveries are not read. `endpoint_id <> id` is
+    -- always true. It implies the index's `endpoint_id is not null`, which PostgreSQL would drop from the query.
     parts constant text[] := case when p_table <> 'deliveries' then array['true'] else array[
-        'status = ''pending'' and scheduled_for is null and endpoint_id is not null',
-        'status = ''pending'' and scheduled_for is not null and endpoint_id is not null',
+        'status = ''pending'' and scheduled_for is null and endpoint_id <> id',
+        'status = ''pending'' and scheduled_for is not null and endpoint_id <> id',
         'status = ''in_flight'''] end;
     next_rows text;
     columns text;
