@@ -154,6 +154,26 @@ async def test_endpoint_keeps_its_credential(harness, tmp_path, kind):
     assert (await store.get(before.tenant, before.id)).config != kept
 
 
+@pytest.mark.parametrize("moves_first", [True, False])
+@pytest.mark.parametrize("kind", ["header", "oauth2", "tls", "variable"])
+async def test_current_credential_never_goes_to_the_files_old_server(harness, tmp_path, kind, moves_first):
+    def moved(entry):
+        if kind == "oauth2":
+            return entry | {"oauth2": entry["oauth2"] | {"token_url": "https://new.example.com/token"}}
+        return entry | {"url": "https://new.example.com/hooks"}
+
+    stale, replacement = (entry_with(kind, version, tmp_path) for version in range(2))
+    await apply(harness, endpoints={"ledger": stale})
+    endpoint = await newest(harness, "endpoints")
+    for step in (moved(stale) if moves_first else replacement, moved(replacement)):
+        assert (await change(harness, endpoint, **step)).status == 200
+    before = await newest(harness, "endpoints")
+    reply = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {"ledger": stale}}})
+    assert reply.status == 422
+    assert await newest(harness, "endpoints") == before
+    assert len(await apply(harness, endpoints={"ledger": moved(stale)})) == 1
+
+
 async def test_file_restores_ordinary_values_and_removed_headers(harness):
     entry = {"url": f"{URL}?version=1", "headers": {"X-Stage": "live", "X-Api-Key": "hunter"}}
     await apply(harness, endpoints={"ledger": entry})

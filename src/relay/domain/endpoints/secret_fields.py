@@ -50,10 +50,20 @@ def find_secrets(config: EndpointConfig) -> SecretsByField:
     return secrets
 
 
+def servers(config: EndpointConfig) -> set[tuple[str, str, str]]:
+    """Return the field, scheme and host of each URL that gets the endpoint's credentials."""
+    urls = {"url": config.url}
+    if config.oauth2:
+        urls["oauth2"] = config.oauth2.token_url
+    for name, credential in config.credentials.items():
+        urls[name] = str(credential.plain.get("endpoint_url") or "")
+    return {(field, *urlsplit(url)[:2]) for field, url in urls.items()}
+
+
 def revocable_secrets(old: EndpointConfig, new: EndpointConfig) -> SecretsByField:
     """Return the secrets that a change revokes unless it keeps them.
 
-    A move to another host revokes none. A file that moves the endpoint back must not send it the new host's secrets.
+    A move to another host revokes none. The old host may still accept them, so a file can move the endpoint back.
     """
     has_same_host = urlsplit(old.url).netloc == urlsplit(new.url).netloc
     return find_secrets(old) if has_same_host else {}

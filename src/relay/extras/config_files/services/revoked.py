@@ -7,13 +7,19 @@ from copy import deepcopy
 from relay.domain.auth.revocations import SECRET, FieldPath
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.secret_fields import find_secrets, sensitive_values
+from relay.domain.endpoints.secret_fields import find_secrets, sensitive_values, servers
 from relay.domain.endpoints.source_link import follows_secret
 from relay.extras.config_files.services.models import Fields
 from relay.extras.config_files.services.plan import Plan
 from relay.services.context import Context
+from relay.services.parsing import invalid_field
 from relay.transports.registry import CREDENTIALS
 from relay.wording.commands import Name, command_line
+
+_OTHER_SERVER = (
+    "The entry has a revoked credential, and names another server than the endpoint does now. "
+    "Relay does not send the current credential there. Correct the URL or the credential in the file."
+)
 
 
 async def skips_source_secret(ctx: Context, plan: Plan, name: str, secret: Secret | None) -> bool:
@@ -58,8 +64,10 @@ async def without_revoked_credentials(
     for path, secrets in find_secrets(new).items():
         replaces_value = path in current and current[path] != given[path]
         if replaces_value and any(revoked.has(path, secret) for secret in secrets):
-            _keep_current(entry, old, path, current[path])
             _warn(ctx, plan, "endpoints", "update", old.name, path)
+            if servers(new) - servers(old):
+                raise invalid_field(None, _OTHER_SERVER)
+            _keep_current(entry, old, path, current[path])
     return entry
 
 
