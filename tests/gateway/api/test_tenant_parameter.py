@@ -35,12 +35,15 @@ async def test_creation_is_rejected_and_changes_nothing(harness, organization, p
     assert (await harness.send("POST", f"/v1/{path}?tenant=unknown", body)).status in (200, 201)
 
 
-async def test_source_change_is_rejected_only_with_a_handler(harness, organization):
+async def test_source_change_is_rejected_only_with_a_new_handler(harness, organization):
     source = (await harness.send("POST", "/v1/sources", VENDOR)).json()
     path, before = f"/v1/sources/{source['id']}?tenant=ada", await harness.count("audit")
     assert (await harness.send("PATCH", path, {"forward_to": URL, "keep_rejected": False})).status == 400
     assert await harness.count("audit") == before
     assert (await harness.send("PATCH", path, {"keep_rejected": False})).status == 200
+    for target in (f"/v1/sources/{source['id']}", path):
+        assert (await harness.send("PATCH", target, {"forward_to": URL})).status == 200
+    assert await harness.count("endpoints") == 1
 
 
 @pytest.mark.parametrize(("path", "body"), [("keys", KEY), ("sources", SOURCE)])

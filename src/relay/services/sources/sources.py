@@ -117,8 +117,8 @@ async def change_source(
         if change.forward_to is not None:
             if old_vendor is None:
                 raise invalid_field("forward_to", _NEEDS_PROVIDER)
-            forwarding.check_url(ctx, change.forward_to)
-            await ctx.check_tenant_parameter(ctx.tenant)  # The handler is created only after the source has changed.
+            if await forwarding.find_handler(ctx, source, change.forward_to) is None:
+                await ctx.check_tenant_parameter(ctx.tenant)  # Reject a new handler before the source changes.
         if old_vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
