@@ -31,10 +31,11 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
-from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
-from relay.services.storage_quota import CHANGE_BYTES, charge, stored_size
+from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter, invalid_field
+from relay.services.storage_quota import stored_size
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
+from relay.store.auth.quotas import CHANGE_BYTES, STORAGE, QuotaExceeded
 from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.errors import NoSuchTenant, OlderProcessRunning, StoreUnavailable
@@ -115,7 +116,12 @@ class Context:
     def author(self) -> AuditActor:
         caller = self.caller
         return AuditActor(
-            caller.actor, caller.actors_tenant, self.new_id(), caller.user_name, self.client.is_apply_step
+            caller.actor,
+            caller.actors_tenant,
+            self.new_id(),
+            caller.user_name,
+            self.client.is_apply_step,
+            self.is_restricted,
         )
 
     @cached_property
@@ -160,10 +166,12 @@ class Context:
             raise ProblemError(too_many_requests(detail, seconds_left))
 
     async def use_storage(self, *values: object, changes: int = 0, replaces_secret: bool = False) -> None:
-        """Charge a restricted customer for storing `values` and for a number of changes. Can raise `ProblemError`."""
+        """Charge a restricted customer for storing `values` and for a number of changes. Can raise `QuotaExceeded`."""
         if self.is_restricted:
             size = changes * CHANGE_BYTES + stored_size(values)
-            await charge(self.deps.store(PortalSessions), self.tenant, size, replaces_secret=replaces_secret)
+            if size > STORAGE.size // 2:  # Leave the other half for the request's other charges.
+                raise invalid_field(None, "This change affects too many endpoints. Ask your provider to make it.")
+            await self.deps.store(PortalSessions).use_storage(self.tenant, size, replaces_secret=replaces_secret)
 
     async def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
         """Return the id of the `requested` tenant, or of the caller's tenant by default.
@@ -247,6 +255,9 @@ class UseCase(Generic[P, R]):
         except NoSuchTenant:
             # The selected tenant was removed after authentication.
             raise ProblemError(tenant_gone(client.caller)) from None
+        except QuotaExceeded as error:
+            detail = f"{error} Try again in {error.retry_seconds} seconds."
+            raise ProblemError(too_many_requests(detail, error.retry_seconds)) from None
         except OlderProcessRunning as error:
             raise ProblemError(Problem(ErrorCode.UPGRADE_IN_PROGRESS, str(error))) from None
 

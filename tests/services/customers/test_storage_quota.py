@@ -6,7 +6,7 @@ from secrets import token_urlsafe
 
 import pytest
 
-from relay.services.storage_quota import DAILY_BYTES, RESERVE_BYTES
+from relay.store.auth.quotas import DAILY_BYTES, RESERVE_BYTES
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.customers.access import portal_headers, restrict, use_own_key
 from tests.support.credentials import bearer
@@ -210,6 +210,16 @@ async def test_concurrent_changes_cannot_overdraw_the_quota(harness, customer):
     schema = {"description": noise(60_000)}
     replies = await asyncio.gather(*(harness.send("PUT", f"/v1/schemas/t{n}/v1", schema) for n in range(5)))
     assert sorted(reply.status for reply in replies) == [201, 201, 429, 429, 429]
+
+
+async def test_change_that_could_never_fit_is_left_to_the_organization(harness, organization, customer):
+    path, own_key = await new_source(harness), list(harness.default_headers)
+    organization.act_in("ada")
+    for _ in range(125):
+        await new_endpoint(harness, source="shop", event_types=types(220, "github."), description=noise(10_000))
+    harness.default_headers[:] = own_key
+    assert (await harness.send("PATCH", path, {"type_prefix": "other"})).status == 422
+    await ok(harness, "PATCH", path, {"secret": noise(32)})
 
 
 async def test_change_succeeds_after_retry_after(harness, customer):

@@ -8,6 +8,7 @@ import pytest
 
 from relay.domain import ids
 from relay.store.db.calls import on
+from relay.store.dead_letters.requeue import Requeuer
 from relay.store.queue.ordering import OrderChangeSteps
 from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import ReplaySteps
@@ -226,7 +227,9 @@ async def test_replay_holds_live_events_only_while_it_queues(harness, is_queued)
     await latest.drain()
     (endpoint,) = await harness.sql("select id as endpoint_id, * from endpoints")
     async with harness.database.transaction() as connection:
-        sender = EventSender(connection, endpoint_rule(endpoint), os.urandom, dry_run=False)
+        sender = EventSender(
+            Requeuer(connection, endpoint["tenant"], os.urandom), endpoint_rule(endpoint), dry_run=False
+        )
         (row,) = await sender.lock([ids.parse(ids.RECEIPT, latest.accepted["a1"]["receipt_id"])])
         if is_queued:
             await sender.queue([row])

@@ -9,6 +9,7 @@ from relay.domain import ids
 from relay.store.backup.bridge import dump_session
 from relay.store.db.errors import StoreBusy
 from relay.store.dead_letters.redrive import RedriveTransaction
+from relay.store.dead_letters.requeue import Requeuer
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.retention import DEFAULT_RETENTION, PruneResult, Retention
@@ -60,7 +61,7 @@ class MixedDay:
 async def replay(connection, endpoint, receipt):
     """Replay an event to an endpoint that never had it, and return the number of new deliveries."""
     rule = read_rule(endpoint, "late", TENANT, ("*",), None, (), None)
-    sender = EventSender(connection, rule, os.urandom, dry_run=False)
+    sender = EventSender(Requeuer(connection, rule.tenant, os.urandom), rule, dry_run=False)
     return (await sender.queue(await sender.lock([receipt])))[1]
 
 

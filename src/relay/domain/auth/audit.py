@@ -74,6 +74,8 @@ class AuditActor:
     """The signed-in user, or the user of the portal session that the caller is using or creating."""
     is_apply: bool = False
     """Whether a configuration file makes the change."""
+    is_restricted: bool = False
+    """Whether the caller is a restricted customer, whose work has quotas."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,16 +14,12 @@ from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, reject
 
-_CHARGED_BATCHES = 100
-"""A job writes an audit entry for each batch. A restricted customer pays for this many in advance."""
-
 
 @command(Scope.ADMIN, Scope.SUPPORT, is_repair=True)
 async def start_bulk_job(ctx: Context, selection: DeadLettersWanted, *, is_discard: bool, total: int | None) -> BulkJob:
     """Start a job. It covers only the dead letters that exist now, so it ends even if they keep failing."""
     if is_discard:
         require_scope(ctx.caller, Scope.ADMIN)
-    await ctx.use_storage(changes=_CHARGED_BATCHES)
     job = BulkJob(ctx.new_id(), is_discard, store_filter(selection), total)
     try:
         async with known_consumer(ctx, selection.consumer):

@@ -14,6 +14,7 @@ from uuid import UUID
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.portal import PortalQuota, PortalSession, session_actor
 from relay.store.auth import audit
+from relay.store.auth.quotas import RESERVE_BYTES, STORAGE
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db.calls import on
 from relay.store.db.database import Database
@@ -85,11 +86,5 @@ class PortalSessions:
         assert row is not None, "an upsert returns its row"
         return row[0], row[1]
 
-    async def use_storage(self, tenant: str, size: int, *, limit: int, refill_per_second: float) -> float | None:
-        """Add `size` to a customer's used bytes. If that would exceed `limit`, return the excess instead."""
-        if await self._database.fetch_one(
-            "use_storage_quota", tenant=tenant, size=size, limit=limit, refill=refill_per_second
-        ):
-            return None
-        used: float = await self._database.fetch_value("read_storage_quota", tenant, refill_per_second) or 0
-        return max(used + size - limit, 0)
+    async def use_storage(self, tenant: str, size: int, *, replaces_secret: bool) -> None:
+        await STORAGE.charge(self._database, tenant, size, reserve=RESERVE_BYTES if replaces_secret else 0)

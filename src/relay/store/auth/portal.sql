@@ -48,20 +48,20 @@ set since = case when u.since > now() - interval '1 minute' then u.since else no
     used = case when u.since > now() - interval '1 minute' then u.used + 1 else 1 end
 returning u.used, ceil(extract(epoch from u.since + interval '1 minute' - now()))::integer;
 
--- name: use_storage_quota
--- parameters: tenant, size, limit, refill
+-- name: use_daily_quota
+-- parameters: tenant, quota, size, limit, refill
 -- index: portal_usage_pkey
--- Subtract the refill, in bytes per second, and add `size`. Return no row, and change nothing, if that exceeds `limit`.
+-- Subtract the refill, in units per second, and add `size`. Return no row, and change nothing, if that exceeds `limit`.
 -- With `abs`, a clock that was set back does not stop the refill.
-insert into portal_usage as u values ($tenant, 'storage', clock_timestamp(), $size)
+insert into portal_usage as u values ($tenant, $quota, clock_timestamp(), $size)
 on conflict (tenant, quota) do update
 set since = clock_timestamp(),
     used = greatest(u.used - $refill::float8 * abs(extract(epoch from clock_timestamp() - u.since)), 0) + $size
 where u.used - $refill::float8 * abs(extract(epoch from clock_timestamp() - u.since)) + $size <= $limit::integer
 returning u.used;
 
--- name: read_storage_quota
--- parameters: tenant, refill
+-- name: read_daily_quota
+-- parameters: tenant, refill, quota
 -- index: portal_usage_pkey
 select u.used - $2::float8 * abs(extract(epoch from clock_timestamp() - u.since))
-from portal_usage u where u.tenant = $1 and u.quota = 'storage';
+from portal_usage u where u.tenant = $1 and u.quota = $3;

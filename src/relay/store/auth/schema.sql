@@ -153,7 +153,7 @@ create index portal_tokens_of_tenant on portal_tokens (tenant);
 create index portal_tokens_expiry on portal_tokens (expires_at);
 
 -- How many requests of each kind a customer's portal sessions have made in the minute that began at `since`.
--- For the quota `storage`, `used` is instead the bytes in use at `since`. See relay.services.storage_quota.
+-- For a daily quota, `used` is instead the amount in use at `since`. See quotas.py.
 create table portal_usage (
     tenant text not null references tenants,
     quota text not null,

@@ -13,6 +13,7 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.replay import ReplayStatus
 from relay.domain.disk import CHANGE_SHARE
+from relay.store.auth.quotas import CHANGE_BYTES, STORAGE
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter, UnknownConsumer, endpoints_named
@@ -74,6 +75,7 @@ class BulkJobStore:
                 actor=author.actor,
                 actor_tenant=author.tenant,
                 user_name=author.user_name,
+                is_restricted=author.is_restricted,
             )
         return job
 
@@ -106,9 +108,11 @@ class BulkSteps(JobSteps):
         after = msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
         if not bulk.is_discard and self._database.disk is not None:
             self._database.disk.check_reserve(CHANGE_SHARE)  # Raises `DiskFull` if there is no space for a re-drive.
+        if job["is_restricted"]:  # Each batch writes an audit entry, which has the filters.
+            await STORAGE.charge(connection, job["tenant"], CHANGE_BYTES + len(job["filters"].encode()))
         audit_entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
         author = AuditActor(job["actor"], job["actor_tenant"], audit_entry_id, job["user_name"])
-        requeuer = Requeuer(connection, job["tenant"], self._entropy)
+        requeuer = Requeuer(connection, job["tenant"], self._entropy, job["is_restricted"])
         actions = BulkActions(requeuer, author)
         apply = actions.discard if bulk.is_discard else actions.redrive
         # Leave out the dead letters that are newer than the job.

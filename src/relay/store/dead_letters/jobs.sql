@@ -11,10 +11,10 @@ select j.* from dead_letter_jobs j where j.tenant = $1 and j.status = 'running' 
 select j.* from dead_letter_jobs j where j.tenant = $1 order by j.created_at desc limit $2;
 
 -- name: insert_bulk_job
--- parameters: tenant, id, is_discard, filters, total, actor, actor_tenant, user_name
+-- parameters: tenant, id, is_discard, filters, total, actor, actor_tenant, user_name, is_restricted
 -- index:
-insert into dead_letter_jobs (tenant, id, is_discard, filters, total, actor, actor_tenant, user_name)
-values ($tenant, $id, $is_discard, $filters::text::jsonb, $total, $actor, $actor_tenant, $user_name);
+insert into dead_letter_jobs (tenant, id, is_discard, filters, total, actor, actor_tenant, user_name, is_restricted)
+values ($tenant, $id, $is_discard, $filters::text::jsonb, $total, $actor, $actor_tenant, $user_name, $is_restricted);
 
 -- name: advance_bulk_job
 -- parameters: id, newly counted, whether more remain, cursor as JSON, newly maybe outdated

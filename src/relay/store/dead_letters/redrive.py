@@ -90,7 +90,7 @@ class RedriveTransaction:
         self._connection = connection
         self._tenant = tenant
         self._author = author
-        self._requeuer = Requeuer(connection, tenant, entropy)
+        self._requeuer = Requeuer(connection, tenant, entropy, author is not None and author.is_restricted)
         self.bulk = BulkActions(self._requeuer, author, limits)
 
     @property

@@ -44,6 +44,22 @@ cross join lateral (
 where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.dead_reason = 'event_missing')
 order by d.id for no key update of d;
 
+-- name: count_repeated_resends
+-- parameters: tenant, deliveries uuid[], free resends
+-- index: deliveries_pkey
+select count(*) filter (where d.tenant = $1 and d.generation >= $3) from deliveries d where d.id = any ($2::uuid[]);
+
+-- name: count_repeated_events
+-- parameters: tenant, receipts uuid[], free removed endpoints
+-- index: deliveries_pkey, endpoints_pkey
+-- Count the events that have gone to many removed endpoints. Replacing an endpoint must not renew its free resends.
+select count(*) from (
+    select from deliveries d
+    where d.id = any ((select deliveries_of($2::uuid[]))::uuid[])
+      and (select e.tenant = $1 and e.removed_at is not null from endpoints e where e.id = d.endpoint_id)
+    group by d.receipt_id having count(*) > $3
+) repeated;
+
 -- name: redrive_deliveries
 -- parameters: tenant, deliveries uuid[], which text, dead before timestamptz or null, is bulk boolean
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey

@@ -9,7 +9,7 @@ its receipts in one call, then endpoint states.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime
 from typing import Literal, NamedTuple
@@ -20,6 +20,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven, TelemetryEvent
+from relay.store.auth.quotas import FREE_REMOVED_ENDPOINTS, FREE_RESENDS, REPEATS
 from relay.store.db.calls import Connection, on
 from relay.store.jobs.steps import Entropy
 
@@ -48,6 +49,7 @@ class Requeuer:
     connection: Connection
     tenant: str
     entropy: Entropy
+    is_restricted: bool = False  # If set, repeated resends use the customer's quota, and can raise `QuotaExceeded`.
     has_new_deliveries: bool = False
     redriven: set[UUID] = field(default_factory=set)  # The IDs of the re-driven receipts.
     closed: Counter[ReceiptOutcome] = field(default_factory=Counter)  # How many receipts closed with each outcome.
@@ -67,7 +69,7 @@ class Requeuer:
 
     async def restart(
         self,
-        deliveries: Iterable[UUID],
+        deliveries: Collection[UUID],
         which: Literal["any", "unacked", "dead"],
         until: datetime | None = None,
         *,
@@ -79,7 +81,13 @@ class Requeuer:
 
         `which` selects deliveries by state. With `dead`, `until` also excludes those that died at that time or later.
         """
+        await self._charge_repeats("count_repeated_resends", deliveries, FREE_RESENDS)
         return await self.fetch("redrive_deliveries", list(deliveries), which, until, is_bulk)
+
+    async def _charge_repeats(self, statement: str, keys: Collection[UUID], free: int) -> None:
+        if self.is_restricted and keys:
+            (row,) = await self.fetch(statement, list(keys), free)
+            await REPEATS.charge(self.connection, self.tenant, row["count"])
 
     async def reopen(self, restarted: Sequence[asyncpg.Record]) -> None:
         """Reopen the receipts of restarted deliveries, and correct their acknowledged and discarded counts."""
@@ -108,6 +116,7 @@ class Requeuer:
 
     async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID, *, is_bulk: bool) -> list[UUID]:
         """Give each locked receipt a delivery to the endpoint, and return the deliveries' IDs."""
+        await self._charge_repeats("count_repeated_events", receipts, FREE_REMOVED_ENDPOINTS)
         new = []
         for receipt in receipts:
             delivery_id = ids.delivery_id(receipt, self.entropy(ids.SIBLING_BYTES))

@@ -32,7 +32,8 @@ create table dead_letter_jobs (
     failures integer not null default 0,  -- The consecutive steps that failed.
     last_error text,
     user_name text,
-    maybe_outdated bigint not null default 0  -- Events skipped because a `latest_only` endpoint may have later ones.
+    maybe_outdated bigint not null default 0,  -- Events skipped because a `latest_only` endpoint may have later ones.
+    is_restricted boolean not null default false  -- Whether it uses its customer's quotas. See auth/quotas.py.
 );
 create index dead_letter_jobs_of_tenant on dead_letter_jobs (tenant, created_at);
 create index dead_letter_jobs_running on dead_letter_jobs (next_step_at) where status = 'running';

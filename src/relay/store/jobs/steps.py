@@ -14,6 +14,7 @@ from typing import ClassVar, Protocol
 import asyncpg
 
 from relay.domain.telemetry.events import Loop, TelemetryEvent
+from relay.store.auth.quotas import QuotaExceeded
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database, set_lock_timeout
 from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable
@@ -112,7 +113,10 @@ class JobSteps(ABC):
         except Exception as error:
             if job is None:
                 raise
-            raise await self._back_off(job, error) from error
+            failure = await self._back_off(job, error)
+            if isinstance(error, QuotaExceeded):  # A customer's quota must not raise the operator's alerts.
+                return StepResult(handled=0)
+            raise failure from error
 
     async def _lock_next(self, connection: Connection) -> asyncpg.Record | None:
         """Lock a due job of the tenant after the last one, and start over from the first tenant if there is none."""
@@ -139,6 +143,8 @@ async def failing_jobs(database: Database, limit: int) -> list[FailingJob]:
 
 def _describe(error: Exception) -> str:
     """Describe a failure without the database's message, because customers can read the result."""
+    if isinstance(error, QuotaExceeded):
+        return str(error)
     if isinstance(error, StoreBusy):
         return "Another database transaction holds a lock that this job needs."
     if isinstance(error, StoreUnavailable):

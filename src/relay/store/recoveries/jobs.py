@@ -52,6 +52,7 @@ class RecoveryStore:
                 actor=author.actor,
                 actor_tenant=author.tenant,
                 user_name=author.user_name,
+                is_restricted=author.is_restricted,
             )
             if not spec.dry_run:
                 subject = ids.write(ids.RECOVERY, recovery_id)

@@ -9,10 +9,10 @@ union all
 select e.tenant, e.id from endpoints e where e.tenant = $1 and e.name = $4 and e.removed_at is null;
 
 -- name: insert_recovery
--- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name
+-- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name, is_restricted
 -- index:
-insert into recoveries (id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name)
-values ($id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant, $user_name)
+insert into recoveries (id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name, is_restricted)
+values ($id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant, $user_name, $is_restricted)
 returning *, null::text as task_error;
 
 -- name: get_recovery

@@ -22,6 +22,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.db.calls import Connection, on
+from relay.store.dead_letters.requeue import Requeuer
 from relay.store.endpoints.config import change_state
 from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes
@@ -171,7 +172,8 @@ class TaskStep:
     async def _send(self) -> None:
         """Queue the recoverable events in the next page of the list, and drop the examined events from the list."""
         connection, task, counts = self._connection, self._task, self._counts
-        sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
+        requeuer = Requeuer(connection, task["tenant"], self._entropy, task["is_restricted"])
+        sender = EventSender(requeuer, endpoint_rule(task), dry_run=task["dry_run"])
         page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
         # An event needs a new delivery if the endpoint subscribed to it when it was skipped, and still does.
         # Each of these two searches may stop early, and returns how many rows of the page it examined.

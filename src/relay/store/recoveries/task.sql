@@ -5,7 +5,7 @@
 -- index: recovery_tasks_pkey, recoveries_pkey, endpoints_pkey
 -- `cause` is null unless the endpoint is disabled. With default channels, only those at the time of an event count.
 select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
-       c.endpoint_id is not null as is_named, c.user_name, now(),
+       c.endpoint_id is not null as is_named, c.user_name, c.is_restricted, now(),
        e.name, e.event_types, e.filter::text, e.source, e.status = 'active' as is_active,
        case when has_default_channels(t.tenant) then '{}' else e.channels end as channels,
        e.ordering <> 'none' as is_ordered, e.latest_only and is_assigning_series(e.id) as is_assigning_series,

@@ -58,6 +58,7 @@ class ReplayStore:
                 until=spec.until,
                 dry_run=spec.dry_run,
                 as_listed=spec.as_listed,
+                is_restricted=author is not None and author.is_restricted,
                 from_id=ids.first_at(spec.since),
                 before_id=ids.first_at(spec.until),
             )

@@ -7,10 +7,11 @@
 select e.name from endpoints e where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
 -- name: insert_replay
--- parameters: tenant, endpoint, id, mode, types, since, until, dry_run, as_listed, from_id, before_id
+-- parameters: tenant, endpoint, id, mode, types, since, until, dry_run, as_listed, is_restricted, from_id, before_id
 -- index: receipts_page
-insert into replays (tenant, endpoint_id, id, mode, types, since, until, dry_run, as_listed, first_receipt, last_receipt)
-values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run, $as_listed,
+insert into replays (tenant, endpoint_id, id, mode, types, since, until, dry_run, as_listed, is_restricted,
+                     first_receipt, last_receipt)
+values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run, $as_listed, $is_restricted,
         (select r.id from receipts r
         where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and (r.tenant, r.id) < ($tenant, $before_id::uuid)
          order by r.tenant, r.id limit 1),

@@ -28,6 +28,7 @@ create table replays (
     expired bigint not null default 0,  -- The events skipped because their payloads had expired.
     as_listed boolean not null default false,  -- Whether it resends exactly the deliveries that are listed as failed.
     maybe_outdated bigint not null default 0,  -- Events skipped because a `latest_only` endpoint may have later ones.
+    is_restricted boolean not null default false,  -- Whether it uses its customer's quotas. See auth/quotas.py.
     check ((status = 'running') = (finished_at is null))
 );
 create index replays_of_endpoint on replays (endpoint_id, id);

@@ -22,9 +22,8 @@ from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
 from relay.domain.filters.event import MAX_BATCH_STEPS
 from relay.domain.telemetry.events import ReceiptsClosed
-from relay.store.db.calls import Connection, on
+from relay.store.db.calls import on
 from relay.store.dead_letters.requeue import Requeuer
-from relay.store.jobs.steps import Entropy
 from relay.store.journal.filtering import accepts
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
@@ -45,15 +44,13 @@ class EventSender:
     channels, because the endpoint may have been on another version before.
     """
 
-    def __init__(
-        self, connection: Connection, rule: Rule, entropy: Entropy, *, dry_run: bool, is_pinned: bool = False
-    ) -> None:
+    def __init__(self, requeuer: Requeuer, rule: Rule, *, dry_run: bool, is_pinned: bool = False) -> None:
         self.is_pinned = is_pinned
-        self._connection = connection
+        self._connection = requeuer.connection
         self._rule = rule
         self._tenant = rule.tenant
         self._endpoint = rule.endpoint_id
-        self._requeuer = Requeuer(connection, rule.tenant, entropy)
+        self._requeuer = requeuer
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
         self._outdated: set[UUID] = set()

@@ -26,6 +26,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
+from relay.store.dead_letters.requeue import Requeuer
 from relay.store.jobs.kinds import REPLAYS
 from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 from relay.store.replays.jobs import read_replay
@@ -130,9 +131,8 @@ class ReplaySteps(JobSteps):
             wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
             progress = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
         else:
-            sender = EventSender(
-                connection, endpoint_rule(row), self._entropy, dry_run=replay.spec.dry_run, is_pinned=row["is_pinned"]
-            )
+            requeuer = Requeuer(connection, replay.tenant, self._entropy, row["is_restricted"])
+            sender = EventSender(requeuer, endpoint_rule(row), dry_run=replay.spec.dry_run, is_pinned=row["is_pinned"])
             progress = await self._examine_page(connection, replay, sender, row["page_size"])
             closed, maybe_outdated = sender.closed, sender.maybe_outdated
         await on(connection).execute(

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
-from relay.services.storage_quota import DAILY_BYTES
+from relay.store.auth.quotas import DAILY_BYTES
 from tests.extras.console.harness import Browser, Page
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.gateway.api.scopes.applications import CREDENTIAL, SESSIONS, Site
