@@ -1,12 +1,27 @@
-"""Check the settings that a tutorial adds to the server."""
+"""Check that a service's settings can be pasted from the manual into an environment file."""
 
 import re
 
+import pytest
+
 from relay.settings import read
-from tests.support.doc_blocks import block
+from relay.settings.loader import variable_warnings
+from tests.support.doc_blocks import SHELL, all_blocks
+
+SETTING = re.compile(r"^(RELAY_\w+|DATABASE_URL)=", re.MULTILINE)
+SETTINGS_BLOCKS = [block for block in all_blocks() if block.language == "ini" and SETTING.search(block.text)]
 
 
-def test_rehearsal_allows_the_test_receiver_and_https_notices():
-    rehearsal = block("docs/tutorials/send-webhooks.md", "echo RELAY_ALLOWED_PORTS=")
-    settings = read(dict(re.findall(r"^echo (RELAY_\w+)=(\S+)", rehearsal.text, re.MULTILINE)))
-    assert settings.allowed_ports == {443, 9099}
+@pytest.mark.parametrize("block", SETTINGS_BLOCKS, ids=str)
+def test_settings_load_without_a_shell(block):
+    lines = [line for line in block.text.splitlines() if not line.startswith("#")]
+    environment = dict(line.split("=", 1) for line in lines)
+    assert all(name.isidentifier() for name in environment)
+    read(environment)
+    assert variable_warnings(environment) == []
+
+
+def test_no_block_only_exports_settings():
+    for block in all_blocks():
+        if block.language == SHELL:
+            assert not all(line.startswith("export ") for line in block.text.splitlines()), str(block)

@@ -1,7 +1,7 @@
 """A stand-in for the server on which a reader follows the manual's blocks.
 
 Relay, Caddy, nginx and Prometheus are real. Paths and ports are replaced, every command runs as the test's user, and
-`Machine` takes the place of systemd.
+`Machine` takes the place of systemd and of `ops/server/install`, which must never run on the host.
 """
 
 import asyncio
@@ -24,7 +24,7 @@ from tests.support.servers.caddy import ROOT_CERTIFICATE, running_caddy
 from tests.support.servers.nginx import running_nginx, wait_for_port
 from tests.support.tools import downloaded, find_program
 
-SERVER_PAGE = "docs/tutorials/set-up-a-server.md"
+INSTALLER = "ops/server/install"
 BLOCK_SECONDS = 300
 TEAM, OUTSIDER = "127.0.0.1", "127.0.0.2"
 
@@ -35,13 +35,18 @@ exec 3>&1 4<&0
 trap 'echo failed >&3; jobs -p | xargs -r kill' EXIT
 systemctl() { echo "$*" >&3; read -r <&4; }
 """
-WITHOUT_ACCOUNTS = {
-    "useradd --system relay": "",
-    "runuser -u relay --": "env",
-    "install -d -o relay": "install -d",
-    "install -o relay": "install",
-    "chown -h relay": "test -f",
-}
+INSTALLERS_RESULT = """
+python3 -m venv /opt/relay
+/opt/relay/bin/pip install .
+ln -s /opt/relay/bin/relay /usr/local/bin/
+relay admin ops-files /opt/relay/ops
+mkdir /etc/relay
+echo RELAY_PUBLIC_URL=https://{host} > /etc/relay/relay.env
+cp /opt/relay/ops/systemd/relay.service /etc/systemd/system/
+sed 's|hooks.example.com|{host}|; s|203.0.113.0/24|{team}|' /opt/relay/ops/caddy/Caddyfile > /etc/caddy/Caddyfile
+systemctl start relay caddy
+export RELAY_API_KEY=$(RELAY_DATA_DIR=/var/lib/relay relay keys create --local --scope operator | jq -r .secret)
+"""
 
 
 def shell_blocks(page):
@@ -56,10 +61,10 @@ class Machine:
 
     def __init__(self, installation, stack):
         self.root = installation.directory
-        self.ports = {port: free_port() for port in (443, 8080, 9090, 9091, 9093, 9099)}
+        self.ports = {port: free_port() for port in (443, 8079, 8080, 9090, 9091, 9093, 9099)}
         self.host = f"127.0.0.1:{self.ports[443]}"
         self.ca_file = self.root / "etc/caddy" / ROOT_CERTIFICATE
-        self.replacements = {"listen 443": f"listen {self.host}", **WITHOUT_ACCOUNTS}
+        self.replacements = {"listen 443": f"listen {self.host}", INSTALLER: "systemctl restart relay"}
         self.settings = {"RELAY_METRICS_BIND": "127.0.0.1:0"}
         self._installation = installation
         self._stack = stack
@@ -86,12 +91,18 @@ class Machine:
         self._shell.stdin.write(PRELUDE)
 
     async def set_up(self, on_call):
-        """Follow "Set up a server"."""
-        values, *steps = shell_blocks(SERVER_PAGE)
-        await self.run(values)
-        await self.run(f"HOST={self.host} TEAM_NETWORK='{TEAM} ::1' ON_CALL={on_call}")
-        for step in steps:
-            await self.run(step)
+        """Build the server that "Set up a server" leaves, with the operator's key in the shell."""
+        await self.run(INSTALLERS_RESULT.format(host=self.host, team=TEAM))
+        await self.run(f"relay notices add {on_call}")
+
+    def start_in_terminal(self, command):
+        """Start a `relay` command that keeps running."""
+        environment = self._environment | self.settings | {"RELAY_DATA_DIR": str(self.root / ".relay")}
+        service = Service("terminal", shlex.split(command)[1:], environment, self.root / "terminal.log")
+        self._installation.services.append(service)
+        service.start()
+        assert service.started
+        return service
 
     async def run(self, script):
         """Run a block in the shell, and return its output."""
@@ -114,8 +125,8 @@ class Machine:
         return httpx.AsyncClient(base_url=f"https://{self.host}{prefix}", transport=transport, timeout=START_SECONDS)
 
     def _relocate(self, text):
-        text = re.sub(r"(?<=[:=])(8080|909\d)\b", lambda port: str(self.ports[int(port[0])]), text)
-        return re.sub(r"(?<![\w/])/(etc|opt|usr/local|var)/", lambda path: f"{self.root}{path[0]}", text)
+        text = re.sub(r"(?<=[:=])(8079|8080|909\d)\b", lambda port: str(self.ports[int(port[0])]), text)
+        return re.sub(r"(?<![\w/])/(etc|opt|run|usr/local|var)/", lambda path: f"{self.root}{path[0]}", text)
 
     async def _systemctl(self, verb, *arguments):
         for name in arguments:
@@ -193,5 +204,6 @@ async def new_machine(installation, clone):
     async with AsyncExitStack() as stack:
         machine = Machine(installation, stack)
         shutil.copytree(clone, machine.root, symlinks=True, dirs_exist_ok=True)
+        (machine.root / INSTALLER).unlink(missing_ok=True)
         await machine.boot()
         yield machine

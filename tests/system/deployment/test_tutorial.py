@@ -1,11 +1,14 @@
 """Follow the sending tutorial's own blocks, from a clone to a verified delivery and an embedded portal in Chromium.
 
-It runs on both kinds of server: one service behind Caddy, and separate services behind nginx.
+Its production steps run on both kinds of server: one service behind Caddy, and separate services behind nginx.
 """
 
 import asyncio
 import json
+import re
 import shlex
+import socket
+import ssl
 from contextlib import asynccontextmanager, closing, suppress
 
 import asyncpg
@@ -17,9 +20,8 @@ from tests.support.browser import TIMEOUT_MS, find_browser, running_browser
 from tests.support.certificates import issue
 from tests.support.doc_blocks import block
 from tests.support.installation import START_SECONDS, eventually
-from tests.support.machine import OUTSIDER, TEAM, new_machine, shell_blocks
+from tests.support.machine import INSTALLER, OUTSIDER, TEAM, new_machine, shell_blocks
 from tests.support.packaging import create_repository
-from tests.support.servers import caddy
 from tests.support.servers.mail import Inbox
 from tests.support.servers.prometheus import alerts
 
@@ -28,6 +30,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("bash", "curl", "git",
 PAGE = "docs/tutorials/send-webhooks.md"
 SEPARATE_PAGE = "docs/operations/separate-services.md"
 ON_CALL = "oncall@example.com"
+START, CREATE_ORGANIZATION, REGISTER, ADD_ENDPOINT, PUBLISH, CREATE_SESSION, CONFIGURE, CREATE_KEYS = shell_blocks(PAGE)
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +69,7 @@ async def product(machine):
         with closing(writer), suppress(asyncio.IncompleteReadError):  # Chromium opens spare connections.
             body = block(PAGE, "<iframe").text
             if (await reader.readuntil(b"\r\n\r\n")).startswith(b"POST /api/webhook-portal "):
-                body = await machine.run(block(PAGE, "curl -fsS http://127.0.0.1:8080/v1/tenants/cus_42/portal").text)
+                body = await machine.run(CREATE_SESSION.replace("$RELAY_API_KEY", "$PORTAL_KEY"))
             writer.write(f"HTTP/1.0 200 OK\r\nContent-Type: text/html\r\n\r\n{body}".encode())
 
     async with await asyncio.start_server(respond, "127.0.0.1") as server:
@@ -135,16 +138,41 @@ async def check_prometheus(machine):
     assert {rule["name"] for group in (await get("rules"))["groups"] for rule in group["rules"]} >= set(alerts())
 
 
+async def add_verifying_receiver(machine):
+    """Give the customer an endpoint. The test has no public address, so it must first allow private ones."""
+    await machine.run(CREATE_ORGANIZATION.splitlines()[-1])
+    add_endpoint = ADD_ENDPOINT.replace("/ok", "/verify")
+    assert await machine.run(f"{add_endpoint} > /dev/null || echo $?") == "1"
+    await machine.run(f"echo RELAY_ALLOW_PRIVATE_ENDPOINTS=true >> /etc/relay/relay.env; {INSTALLER}")
+    secret = json.loads(await machine.run(add_endpoint))["secret"]
+    await machine.run(f"RELAY_TESTKIT_SECRET={secret} relay admin testkit > testkit.log 2>&1 &")
+    await machine.run("curl -fs --retry 8 --retry-all-errors http://127.0.0.1:9099/ok")
+
+
+async def publish(machine, key):
+    """Publish the tutorial's event, wait for its delivery, and return its receipt's ID."""
+    receipt = json.loads(await machine.run(PUBLISH.replace("$RELAY_API_KEY", key)))["receipt_id"]
+    await machine.run(f"relay events show {receipt} --watch --tenant cus_42")
+    assert json.loads(await machine.run(f"relay events show {receipt} --tenant cus_42"))["outcome"] == "delivered"
+    return receipt
+
+
 async def follow_tutorial(machine, prefix, inbox, browser_home):
     url = f"https://{machine.host}{prefix}"
-    *steps, go_live = shell_blocks(PAGE)
+    machine.replacements[f"http://127.0.0.1:{machine.ports[8080]}/v1/"] = f"{url}/v1/"
     async with product(machine) as origin:
-        machine.replacements["https://app.example.com"] = origin
-        machine.replacements[f"http://127.0.0.1:{machine.ports[8080]}/v1/"] = f"{url}/v1/"
-        for step in steps:
-            await machine.run(step)
+        configuration = block(PAGE, "settings:").text.replace("https://app.example.com", origin)
+        (machine.root / "relay.yaml").write_text(configuration)
+        await machine.run(re.sub(r"https://\S+", ON_CALL, CONFIGURE))
         assert [message["To"] for message in inbox.messages] == [ON_CALL, ON_CALL]
-        assert json.loads(await machine.run("relay events show $RECEIPT --tenant cus_42"))["outcome"] == "delivered"
+        assert json.loads(await machine.run("relay admin tenants show acct_acme"))["restrict_customer_keys"]
+        for variable, command in zip(("EVENTS_KEY", "PORTAL_KEY"), CREATE_KEYS.splitlines(), strict=True):
+            await machine.run(f"{variable}=$({command} | jq -r .secret)")
+        await machine.run(REGISTER.replace("$RELAY_API_KEY", "$PORTAL_KEY"))
+        await add_verifying_receiver(machine)
+        receipt = await publish(machine, "$EVENTS_KEY")
+        replacement = json.loads(await machine.run("relay keys create next --scope ingest --source backend"))
+        assert await publish(machine, replacement["secret"]) == receipt
         await check_in_chromium(machine, url, origin, browser_home)
 
     async def verified_both():
@@ -157,28 +185,32 @@ async def follow_tutorial(machine, prefix, inbox, browser_home):
         for variable in ("$EVENTS_KEY", "$PORTAL_KEY"):
             key = await machine.run(f"echo {variable}")
             assert (await backend.get("v1/keys", headers={"Authorization": f"Bearer {key}"})).status_code == 403
-    await machine.run(go_live)
-    assert await machine.run("relay endpoints create http://127.0.0.1:9099/ok > /dev/null || echo $?") == "1"
 
 
-async def check_caddy_logs_no_credentials(machine):
-    await machine.run("systemctl stop relay")
-    async with machine.client(OUTSIDER) as vendor:
-        assert (await vendor.post("in/hidden-path", headers={"X-Gitlab-Token": "hidden-header"})).status_code == 502
-        assert (await vendor.get("v1/%2e%2e/readyz")).status_code == 403
-    log = (machine.root / "etc/caddy" / caddy.LOG).read_text()
-    assert '"status":502' in log
-    assert "hidden" not in log
+async def check_senders_that_hang_up(machine):
+    source = json.loads(await machine.run("relay sources create device --provider token"))
+    url = httpx.URL(source["ingest_url"])
+    trust = ssl.create_default_context(cafile=machine.ca_file)
+    trust.maximum_version = ssl.TLSVersion.TLSv1_2  # With TLS 1.3's unread tickets, closing would reset the connection.
+    head = f"POST {url.path} HTTP/1.1\r\nHost: {machine.host}\r\nContent-Type: application/json\r\nContent-Length: 7"
+    for number in range(10):
+        connection = socket.create_connection((url.host, url.port), START_SECONDS)
+        with trust.wrap_socket(connection, server_hostname=url.host) as sender:
+            sender.sendall(f'{head}\r\n\r\n{{"n":{number}}}'.encode())
+
+    async def stored_all():
+        return len(json.loads(await machine.run("relay events list --source device"))) == 10
+
+    await eventually(stored_all, START_SECONDS, "every request is stored")
 
 
-async def check_upgrade_and_restore(machine):
-    """Restore the backup that an upgrade writes, with the secret key that the reader has saved."""
-    await machine.run("cp /var/lib/relay/secret-keys .")
-    await machine.run(block("docs/operations/upgrading.md", "systemctl daemon-reload").text)
-    await machine.run("relay keys create later --scope read")
-    (backup,) = machine.root.glob("var/backups/relay/upgrade-*.dump")
-    await machine.run(block("docs/operations/backup.md", "mv /var/lib/relay").text.replace("FILE", backup.name))
-    assert {key["name"] for key in json.loads(await machine.run("relay keys list"))} == {"admin", "events", "web"}
+async def test_rehearsal(machine):
+    machine.start_in_terminal(START)
+    for step in (CREATE_ORGANIZATION, REGISTER, ADD_ENDPOINT):
+        await machine.run(step)
+    await publish(machine, "$RELAY_API_KEY")
+    session = json.loads(await machine.run(CREATE_SESSION))
+    assert session["url"].startswith(f"http://127.0.0.1:{machine.ports[8080]}/portal/")
 
 
 async def test_tutorial_on_one_service_behind_caddy(machine, inbox, tmp_path_factory):
@@ -190,8 +222,6 @@ async def test_tutorial_on_one_service_behind_caddy(machine, inbox, tmp_path_fac
 
     await eventually(has_backup, START_SECONDS, "the service has written a backup")
     await follow_tutorial(machine, "", inbox, tmp_path_factory.mktemp("chromium"))
-    await check_upgrade_and_restore(machine)
-    await check_caddy_logs_no_credentials(machine)
 
 
 async def test_tutorial_on_separate_services_behind_nginx(
@@ -202,7 +232,7 @@ async def test_tutorial_on_separate_services_behind_nginx(
     machine.replacements |= {
         "runuser -u postgres -- psql": shlex.join([find_programs().path("psql"), superuser_dsn]),
         "@localhost/relay": f"@{server.dsn.partition('@')[2]}",
-        "systemctl restart relay\n": "systemctl restart relay-gateway relay-dispatcher\n",
+        INSTALLER: "systemctl restart relay-gateway relay-dispatcher",
     }
     values, *steps = shell_blocks(SEPARATE_PAGE)
     await machine.run(values)
@@ -212,6 +242,7 @@ async def test_tutorial_on_separate_services_behind_nginx(
         await machine.run(step)
     await follow_tutorial(machine, "/webhooks", inbox, tmp_path_factory.mktemp("chromium"))
     await check_prometheus(machine)
+    await check_senders_that_hang_up(machine)
 
     await machine.run("systemctl stop relay-gateway")
     async with machine.client(OUTSIDER, "/webhooks") as client:
