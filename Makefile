@@ -87,10 +87,11 @@ run-portal: $(RUNTIME)  ## Start Relay with a sample organization, and print a l
 .PHONY: test-tools
 test-tools: .tools/debian .tools/github .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/ssh .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/engine .tools/image-wheels: | $(DEV)
+.tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/engine .tools/image-wheels .tools/server: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
 .tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml
-.tools/image-wheels: requirements.lock requirements/dev.lock
+.tools/image-wheels .tools/server: requirements.lock requirements/dev.lock
+.tools/server: tests/support/releases.py
 .tools/engine .tools/image-wheels: Dockerfile tests/support/releases.py
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
@@ -136,11 +137,12 @@ test-ci:  ## Run what CI runs after `make test`: every check, and the other test
 	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
-SLOW_PARTS := faults database deployment containers destinations generators browser xss system components postgres15
+SLOW_PARTS := faults database deployment containers server destinations generators browser xss system components postgres15
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_containers := tests/system/containers
+SLOW_PATHS_server := tests/system/containers/server
 SLOW_PATHS_destinations := tests/system/destinations tests/transports
 SLOW_PATHS_generators := tests/system/clients/test_generated.py
 SLOW_PATHS_browser := tests/extras/console tests/extras/portal
@@ -155,10 +157,13 @@ SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
 SLOW_RUN_generators = $(SLOW_RUN) -n 0
 # Each worker would start an engine and build every image again.
 SLOW_RUN_containers = $(SLOW_RUN) -n 0
+# The tests of a file share a server.
+SLOW_RUN_server = $(SLOW_RUN) --dist loadfile
 
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,helm kube-apiserver)
 SLOW_TOOLS_containers := .tools/engine .tools/image-wheels
+SLOW_TOOLS_server := .tools/engine .tools/server
 SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq vendors)
 SLOW_TOOLS_generators := .tools/generators
 SLOW_TOOLS_system := .tools/vendors .tools/handlers
@@ -183,7 +188,7 @@ test-full:  ## Run `make test`, `make test-ci` and every slow part, then list th
 
 .PHONY: test-compose
 test-compose: $(DEV)  ## Test the image and the Compose stack on your own Docker engine, with the real base images
-	@RELAY_TEST_DOCKER=1 $(BIN)/python -m pytest tests/system/containers
+	@RELAY_TEST_DOCKER=1 $(BIN)/python -m pytest tests/system/containers --ignore=$(SLOW_PATHS_server)
 
 FUZZ_SECONDS ?= 600
 

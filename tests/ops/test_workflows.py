@@ -28,6 +28,7 @@ def test_ci_workflow_runs_the_same_targets_as_the_ci_script():
 def test_workflows_run_every_slow_part():
     parts = re.search(r"^SLOW_PARTS := (.+)$", MAKEFILE, re.MULTILINE)[1].split()
     parts.remove("containers")  # The Compose workflow runs these tests, with the real images.
+    parts.remove("server")  # Its private engine needs cgroup v1, which GitHub's runners lack.
 
     assert make_targets(WORKFLOWS["compose"]["jobs"]["compose"]["steps"]) == ["test-compose"]
     assert WORKFLOWS["nightly"]["jobs"]["slow"]["strategy"]["matrix"]["part"] == parts

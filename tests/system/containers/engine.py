@@ -30,8 +30,8 @@ NAMESPACES = ("--net", "--mount", "--pid", "--ipc", "--uts", "--cgroup", "--moun
 CLIENT_VARIABLES = re.compile(r"PATH|HOME|XDG_RUNTIME_DIR|DOCKER_\w+")
 
 
-def wait_until(description, check):
-    return asyncio.run(eventually(lambda: asyncio.to_thread(check), WAIT_SECONDS, description))
+def wait_until(description, check, seconds=WAIT_SECONDS):
+    return asyncio.run(eventually(lambda: asyncio.to_thread(check), seconds, description))
 
 
 class Engine:

@@ -6,6 +6,7 @@ A server installs its packages from `.tools/server`, and can reach only the engi
 
 import json
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 from shlex import quote
 
@@ -18,6 +19,9 @@ DEBIAN_12, DEBIAN_13 = "bookworm", "trixie"
 HOST = "hooks.localhost"  # Caddy uses its internal certificate authority for this name.
 TEAM_ADDRESS = "172.17.0.1"  # The test's own address on the engine's network.
 CLONE = "/root/relay"
+INSTALL = "ops/server/install"
+SETTINGS = "/etc/relay/relay.env"
+ROOT_CERTIFICATE = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
 # The last release whose tutorial built a server step by step.
 HAND_BUILT = next(release for release in RELEASES if release.version == "0.7.0")
 BOOT_OPTIONS = (
@@ -65,6 +69,10 @@ class Server:
         self.engine.docker("run", *options, image, "sh", "-ec", script)
         self.wait_for_systemd()
 
+    def reboot(self):
+        self.engine.docker("restart", "--time=300", self.name)
+        self.wait_for_systemd()
+
     def wait_for_systemd(self):
         def has_started():
             assert self.engine.inspect(self.name)["State"]["Running"], self.engine.logs(self.name)
@@ -99,3 +107,48 @@ class Server:
 
     def address(self):
         return self.engine.inspect(self.name)["NetworkSettings"]["IPAddress"]
+
+    def install(self, arguments="", exit_code=0):
+        result = self.run(f"{INSTALL} {arguments}", check=False)
+        assert result.returncode == exit_code, result.stdout + result.stderr
+        return result
+
+    def wait_until_ready(self):
+        command = f"curl --fail --max-time 60 --cacert {ROOT_CERTIFICATE} https://{HOST}/readyz"
+        wait_until("Relay is ready behind Caddy", lambda: self.run(command, check=False).returncode == 0)
+
+    def invocation(self, unit):
+        """Return an ID that changes whenever the unit starts."""
+        return self.output(f"systemctl is-active --quiet {unit}; systemctl show {unit} -P InvocationID")
+
+    def service_variables(self):
+        """Return the environment of the running Relay."""
+        entries = self.output("cat /proc/$(systemctl show relay -P MainPID)/environ").split("\0")
+        return dict(entry.split("=", 1) for entry in entries if entry)
+
+    def active_code(self):
+        return self.output("readlink -e /opt/relay")
+
+    def upgrade_backups(self):
+        return sorted(self.output("find /var/backups/relay -path '*/upgrades/*' -type f").split())
+
+    def key_names(self):
+        return {key["name"] for key in self.json("relay keys list")}
+
+    def snapshot(self):
+        """Describe the installed files and the running services, to show that a command changes nothing."""
+        files = self.output("find /etc /opt /usr/local /var/lib/dpkg ! -type d -printf '%p %s %C@\\n'")
+        return {*files.splitlines(), self.output("systemctl show relay caddy -P InvocationID")}
+
+
+@contextmanager
+def new_server(engine, release, clone):
+    """Yield a server that has only Debian and a copy of the clone."""
+    server = Server(engine, engine.new_name())
+    try:
+        server.boot(server_image(engine, release))
+        server.copy_clone(clone)
+        yield server
+    finally:
+        print(server.run("journalctl --lines 200", check=False).stdout)  # noqa: T201 - pytest shows it after a failure
+        engine.remove(server.name)
