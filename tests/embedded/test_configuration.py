@@ -23,6 +23,7 @@ from tests.embedded.conftest import fetch
         ("listen_addresses", ""),
         ("server_encoding", "UTF8"),
         ("TimeZone", "UTC"),
+        ("dynamic_shared_memory_type", "mmap"),
         ("jit", "off"),
         ("autovacuum", "on"),
     ],

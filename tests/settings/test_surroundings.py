@@ -88,6 +88,40 @@ def test_every_quoted_setting_is_rejected_or_warned_of(quotes):
         assert "private" not in message
 
 
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("RELAY_DATA_DIR", "$PWD/private"),
+        ("RELAY_BACKUP_DIR", "/private-${host}"),
+        ("RELAY_BACKUP_DIR", "/private  # the network disk"),
+        ("RELAY_BACKUP_DIR", "/private RELAY_WORKERS=2"),
+        ("RELAY_DATA_DIR", "$(cat private)"),
+        ("RELAY_DATA_DIR", "`cat private`"),
+        ("DATABASE_URL", "postgresql://private:$PASSWORD@localhost/relay"),
+    ],
+)
+def test_value_for_a_shell_only_warns(monkeypatch, capsys, name, value):
+    monkeypatch.setenv(name, value)
+    assert main(["admin", "config", "--json"]) == 0
+    warnings = capsys.readouterr().err
+    assert warnings.count(name) == 1
+    assert "private" not in warnings
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("DATABASE_URL", "postgresql://relay:pa$SWORD@localhost/relay?search_path=$user"),
+        ("DATABASE_URL", "host=localhost dbname=relay password=$Xy7#a"),
+        ("RELAY_EMAIL_FROM", "Shop #1 <ops@example.com>"),
+        ("RELAY_DATA_DIR", "~/my data"),
+    ],
+)
+def test_literal_special_characters_cause_no_warning(name, value):
+    read({name: value})
+    assert variable_warnings({name: value}) == []
+
+
 def test_quoted_secret_keeps_its_quotes():
     assert read({"RELAY_API_KEY": '"a"'}).api_key.expose() == '"a"'
     assert variable_warnings({"RELAY_EMAIL_FROM": '"Acme" <ops@example.com>'}) == []

@@ -7,15 +7,16 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from relay.app.installation import Installation, find_installation
+from relay.app.installation import Installation, complete_dsn, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.volume import check_not_external
-from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, has_api_key, names_a_server
+from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, names_a_server
 from relay.domain.auth.secret import Secret
 from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
 from relay.settings import Settings
+from relay.settings.conninfo import parse_conninfo
 
 _REPLICA = re.compile(r"r[1-9]")  # Each embedded server has a directory in `pg`: r1, r2 and so on.
 
@@ -61,12 +62,22 @@ def require_database(settings: Settings) -> None:
 
 
 def warn_of_new_database(settings: Settings, log: LogMessage) -> None:
-    """Warn before creating an embedded database if the environment has an API key, which suggests an existing Relay."""
-    if has_api_key() and not _has_database(settings):
+    """Warn before creating an embedded database, because the user may have meant an existing one."""
+    if not _has_database(settings):
         log(
-            f"Warning: this creates a new database in {settings.data_dir.expanduser().absolute()}. If Relay at "
-            "RELAY_URL keeps its data elsewhere, run the command there, with its DATABASE_URL or RELAY_DATA_DIR."
+            f"Warning: this creates a new database in {settings.data_dir.expanduser().absolute()}. If you meant "
+            "an existing Relay's database, run the command on its server, with its DATABASE_URL or RELAY_DATA_DIR."
         )
+
+
+def describe_database(settings: Settings) -> str:
+    """Return the data directory, or the external database as `HOST:PORT/NAME`, without credentials."""
+    if settings.database_url is None:
+        return str(settings.data_dir.expanduser().absolute())
+    info = parse_conninfo(complete_dsn("DATABASE_URL", settings.database_url).expose())
+    servers = ",".join(f"{host or 'localhost'}:{port or 5432}" for host, port in info.addresses)
+    name = info.parameters.get("dbname") or info.parameters.get("user", "")
+    return f"{servers}/{name}"
 
 
 def _has_database(settings: Settings) -> bool:
@@ -75,7 +86,7 @@ def _has_database(settings: Settings) -> bool:
 
 def _running_dsn(settings: Settings, directory: Path) -> Secret | None:
     if settings.database_url is not None:
-        return settings.database_url
+        return complete_dsn("DATABASE_URL", settings.database_url)
     try:
         dsn = running_dsn(directory)
     except EmbeddedError as error:

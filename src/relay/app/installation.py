@@ -150,9 +150,9 @@ def find_installation(settings: Settings) -> Installation:
         check_database(settings)
         pooler = settings.api_pooler_url
         return Installation(
-            _with_defaults("DATABASE_URL", settings.database_url),
+            complete_dsn("DATABASE_URL", settings.database_url),
             settings.secret_keys or (),
-            None if pooler is None else _with_defaults("RELAY_API_POOLER_URL", pooler),
+            None if pooler is None else complete_dsn("RELAY_API_POOLER_URL", pooler),
         )
     directory = settings.data_dir.expanduser().absolute()
     dsn = embedded_dsn(directory)
@@ -162,7 +162,8 @@ def find_installation(settings: Settings) -> Installation:
     return Installation(Secret(dsn), keys, volume=Volume(ServerPaths(directory).home))
 
 
-def _with_defaults(setting: str, dsn: Secret) -> Secret:
+def complete_dsn(setting: str, dsn: Secret) -> Secret:
+    """Add the parameters from `PG*` variables and the service file. May raise `CannotRun`."""
     try:
         return Secret(with_defaults(dsn.expose(), os.environ))
     except InvalidConninfo as error:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from relay.app.installation import Installation, database_errors
 from relay.process.errors import CannotRun
 from relay.store.db.errors import NotMigrated, OlderProcessRunning, WriteRejected
+from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
 from relay.store.db.migrate.access import describe_web_access, revoke_web_access
 from relay.store.endpoints.older_links import check_endpoints
@@ -23,6 +24,9 @@ async def migrate_database(
         log(f"Warning: {warning}")
     async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
         with database_errors(NotMigrated, WriteRejected):
+            server = await DatabaseInspector(database).server()
+            if problem := server.encoding_warning():
+                log(f"Warning: {problem}")
             try:
                 applied = await migrate(database, log)
                 await check_endpoints(database, installation.vault(), lambda warning: log(f"Warning: {warning}"))

@@ -51,6 +51,12 @@ _MAX_SUGGESTIONS = 4
 _QUOTED = re.compile("[\"'\u2018\u201c].*[\"'\u2019\u201d]", re.DOTALL)
 _IN_QUOTES = "is in quotes, which count as part of its value: remove them (`docker run --env-file` keeps quotes)"
 
+_SHELL_SYNTAX = {
+    "a variable or a command": re.compile(r"(^|[\s:/=,@])\$([A-Z][A-Z0-9_]+\b|\(.+\))|\$\{\w.*\}|^`.+`$"),
+    "a comment": re.compile(r"\s#(?!\d)"),
+    "a second setting": re.compile(r"\s(RELAY_|DATABASE_URL)\w*="),
+}
+
 # Kubernetes and Docker inject "service link" variables, such as `RELAY_SERVICE_HOST` and `RELAY_PORT_8080_TCP`.
 _LINK_BY_NAME = re.compile(
     r"RELAY_(SERVICE_.*|PORT(_.*)?)|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?"
@@ -286,12 +292,21 @@ def check_database(settings: Settings) -> None:
 
 
 def variable_warnings(environ: Mapping[str, str]) -> list[str]:
-    """Return a warning for each unknown variable that `read` ignores, and each quoted value that it accepts."""
+    """Return a warning for each unknown variable that `read` ignores, and each accepted value meant for a shell."""
     warnings = [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED_PREFIXES)]
     for name, text in _non_blank(environ).items():
-        if name in _BY_NAME and _QUOTED.fullmatch(text) and _is_valid(_BY_NAME[name], text):
-            warnings.append(f"{name} {_IN_QUOTES}")
+        if name in _BY_NAME and (problem := _find_shell_syntax(text)) and _is_valid(_BY_NAME[name], text):
+            warnings.append(f"{name} {problem}")
     return warnings
+
+
+def _find_shell_syntax(text: str) -> str | None:
+    if _QUOTED.fullmatch(text):
+        return _IN_QUOTES
+    for syntax, pattern in _SHELL_SYNTAX.items():
+        if pattern.search(text):
+            return f"seems to contain {syntax}, which only a shell interprets: write just the final value"
+    return None
 
 
 def _is_valid(row: SettingDefinition, text: str) -> bool:

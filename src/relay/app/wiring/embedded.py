@@ -9,10 +9,9 @@ from relay.embedded import EmbeddedError, running_dsn
 from relay.process.errors import CannotRun
 
 SERVICE_SETTINGS_ADVICE = (
-    "Run the command on the server, with the service's DATABASE_URL or RELAY_DATA_DIR. With systemd, export the "
-    "settings in /etc/relay/relay.env. For relay.service, run it as the user relay, with "
-    "RELAY_DATA_DIR=/var/lib/relay. For separate units, set DATABASE_URL_FILE=/etc/relay/database-url and "
-    "RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys."
+    "Run the command on the server. If ops/server/install built it, run `relay` as root. Otherwise, set the service's "
+    "DATABASE_URL or RELAY_DATA_DIR. For separate systemd units, export the settings in /etc/relay/relay.env, "
+    "DATABASE_URL_FILE=/etc/relay/database-url and RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys."
 )
 
 
@@ -20,14 +19,9 @@ class NoDatabase(CannotRun):
     """DATABASE_URL is not set, and no embedded server is running."""
 
 
-def has_api_key() -> bool:
-    """Return whether the environment sets an API key. Commands that open the database load no client settings."""
-    return bool(os.environ.get("RELAY_API_KEY") or os.environ.get("RELAY_API_KEY_FILE"))
-
-
 def names_a_server() -> bool:
     """Return whether the shell is set up as the client of a Relay that already exists."""
-    return has_api_key() or bool(os.environ.get("RELAY_URL"))
+    return any(os.environ.get(name) for name in ("RELAY_URL", "RELAY_API_KEY", "RELAY_API_KEY_FILE"))
 
 
 def embedded_dsn(directory: Path) -> str:

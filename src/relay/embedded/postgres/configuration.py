@@ -164,13 +164,10 @@ def _memory(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
             f"{environment.memory // 2 // _MIB}MB",
             "The expected size of the operating system's cache.",
         ),
+        PostgresSetting("dynamic_shared_memory_type", "mmap", "systemd deletes a user's files in /dev/shm at logout."),
         PostgresSetting("random_page_cost", "1.1", "Assume SSDs. The queue is read by index."),
         PostgresSetting("jit", "off", "JIT compilation would take longer than running Relay's queries."),
-        PostgresSetting(
-            "max_parallel_workers_per_gather",
-            "0",
-            "Disable parallel queries. They need spare cores and /dev/shm, which is small in containers.",
-        ),
+        PostgresSetting("max_parallel_workers_per_gather", "0", "Disable parallel queries. They need spare cores."),
     )
 
 

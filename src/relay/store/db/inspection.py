@@ -17,13 +17,22 @@ MIN_POSTGRES_VERSION = 15
 
 @dataclass(frozen=True, slots=True)
 class ServerInfo:
-    """The server's version and current time, and the connected role's privileges."""
+    """The server's version, encoding and current time, and the connected role's privileges."""
 
     version: str
     major: int
     clock: datetime
     role: str
     may_create: bool
+    encoding: str
+
+    def encoding_warning(self) -> str | None:
+        if self.encoding == "UTF8":
+            return None
+        return (
+            f"The database's encoding is {self.encoding}, so requests with some characters can fail. "
+            "Restore a backup into a database created with `ENCODING 'UTF8' TEMPLATE template0`."
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,7 @@
 -- The major version is the number without its last four digits.
 select current_setting('server_version_num')::integer / 10000 as major,
        current_setting('server_version') as version,
+       current_setting('server_encoding') as encoding,
        clock_timestamp() as clock,
        current_user::text as role,
        coalesce(has_schema_privilege(current_schema(), 'CREATE'), false) as may_create;

@@ -9,6 +9,7 @@ import click
 
 from relay.admin.backup.dump import back_up, stream_backup
 from relay.admin.backup.programs import format_size
+from relay.admin.database import describe_database
 from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
 from relay.cli.interruptible import run_interruptible
@@ -48,14 +49,17 @@ def command(
         size = run_interruptible(
             stream_backup(settings, sys.stdout.fileno(), programs=postgres_bin, pg_dump=pg_dump, log=streams.note)
         )
-        streams.note(f"Wrote {format_size(size)}. To restore the backup, you also need the secret keys.")
+        streams.note(_summary(format_size(size), describe_database(settings)))
         return
     size = run_interruptible(
         back_up(settings, file, overwrite=force, programs=postgres_bin, pg_dump=pg_dump, log=streams.note)
     )
     streams.mark_done("the backup was written")
     name = click.format_filename(file)
-    streams.result(
-        {"file": name, "bytes": size},
-        f"Wrote {name} ({format_size(size)}). To restore it, you also need the secret keys.",
-    )
+    database = click.format_filename(describe_database(settings))
+    summary = _summary(f"{name} ({format_size(size)})", database)
+    streams.result({"file": name, "bytes": size, "database": database}, summary)
+
+
+def _summary(backup: str, database: str) -> str:
+    return f"Wrote {backup} from the database at {database}. To restore the backup, you also need the secret keys."
