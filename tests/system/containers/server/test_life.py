@@ -133,7 +133,7 @@ def replace_a_lost_key(server, vendor):
 
     server.variables["RELAY_API_KEY"] = key["secret"]
     assert server.key_names() == keys | {key["name"]}
-    assert server.output("find /root -name PG_VERSION") == ""
+    assert server.output("find ~ -name PG_VERSION") == ""
 
 
 def let_the_upgrades_backup_expire(server, _vendor):
@@ -156,12 +156,12 @@ def follow_the_old_recipes(server, vendor):
 
     backup = server.output("basename /var/backups/relay/upgrade-*.dump")
     restore = old_recipe(server, "docs/operations/backup.md", "mv /var/lib/relay").replace("FILE", backup)
-    server.run(f"cd /root; cp /var/lib/relay/secret-keys .\n{restore}")
+    server.run(f"cd ~; cp /var/lib/relay/secret-keys .\n{restore}")
     server.wait_until_ready()
 
     with vendor.sending():
         assert server.key_names() == keys
-    server.run("rm -r /var/lib/relay.old /root/secret-keys")
+    server.run("rm -r /var/lib/relay.old ~/secret-keys")
 
 
 def upgrade_debian(server, vendor):

@@ -179,7 +179,7 @@ def test_roots_commands_use_the_services_database(server, action):
     server.run(f"systemctl {action} relay")
 
     server.run(f"""
-        cd /root; unset RELAY_API_KEY
+        cd ~; unset RELAY_API_KEY
         relay keys create after-{action} --scope read --local
         relay admin backup '{action} here.dump'
         relay admin backup /var/backups/relay/{action}.dump
@@ -187,8 +187,8 @@ def test_roots_commands_use_the_services_database(server, action):
     """)
 
     assert shown_settings(server)["RELAY_DATA_DIR"] == "/var/lib/relay"
-    assert server.output(f"stat -c '%U %a' '/root/{action} here.dump'") == "root 600"
-    assert server.output("find /root -name PG_VERSION") == ""
+    assert server.output(f"stat -c '%U %a' ~/'{action} here.dump'") == "root 600"
+    assert server.output("find ~ -name PG_VERSION") == ""
     server.run("systemctl start relay")
     server.wait_until_ready()
     assert f"after-{action}" in server.key_names()
@@ -211,7 +211,7 @@ def test_root_sees_the_same_values_as_the_service(server):
 def test_root_restores_a_backup_from_its_home(server):
     keys = server.key_names()
     server.run("""
-        cd /root
+        cd ~
         relay admin backup saved.dump
         relay keys create after-the-backup --scope read
         systemctl stop relay
@@ -227,7 +227,7 @@ def test_manuals_restore_recipe(server):
     keys = server.key_names()
     server.run("relay admin backup /var/backups/relay/saved.dump; relay keys create too-late --scope read")
     recipe = block("docs/operations/backup.md", "mv /var/lib/relay").text.replace("FILE", "saved.dump")
-    server.run(f"cd /root; cp /var/lib/relay/secret-keys .\n{recipe}")
+    server.run(f"cd ~; cp /var/lib/relay/secret-keys .\n{recipe}")
     server.wait_until_ready()
     assert server.key_names() == keys
 
