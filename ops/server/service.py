@@ -30,11 +30,15 @@ def _environment_files() -> list[str]:
 
 def _read_environment_files() -> dict[str, str]:
     """Have systemd itself read the files, because its syntax is not a shell's."""
+    paths = _environment_files()
     with tempfile.NamedTemporaryFile(dir="/run", prefix="relay-") as output:
         command = ["/usr/bin/systemd-run", "--quiet", "--collect", "--service-type=oneshot"]
         command += ["--property=LogLevelMax=notice", f"--property=StandardOutput=file:{output.name}"]
-        command += [f"--property=EnvironmentFile=-{path}" for path in _environment_files()]
-        subprocess.run([*command, "/usr/bin/env", "--null"], check=True, timeout=TIMEOUT_SECONDS)
+        for path in paths:
+            optional = "" if Path(path).exists() else "-"  # This prefix would also hide an unreadable file.
+            command.append(f"--property=EnvironmentFile={optional}{path}")
+        if subprocess.call([*command, "/usr/bin/env", "--null"], timeout=TIMEOUT_SECONDS) != 0:
+            sys.exit(f"systemd cannot read {' or '.join(paths)}. Save the file as UTF-8.")
         return dict(entry.split("=", 1) for entry in os.fsdecode(output.read()).split("\0") if entry)
 
 
