@@ -5,8 +5,13 @@ from datetime import timedelta
 
 import pytest
 
+from relay.domain import ids
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.store.maintenance.clock import ClockWatch
+from relay.store.search.index import IdRange, WordIndex, likely_ranges
+from tests.services.resending.recoveries import outage as stage_outage
+from tests.services.resending.recoveries import recover
+from tests.services.resending.replays import replay
 from tests.support.pull import Consumer
 
 HOUR = 3600
@@ -229,6 +234,98 @@ async def test_dead_letter_with_a_future_time_is_reported_and_resent(sim, app):
     assert await app.outcomes() == {"delivered": 3}  # With the two notices.
 
 
+@pytest.mark.parametrize("is_resumed", [False, True])
+@pytest.mark.parametrize("hours_later", [0, 12])
+async def test_recovery_includes_the_events_of_both_clocks(sim, is_resumed, hours_later):
+    endpoint, _ = await stage_outage(sim.harness, skipped=2)
+    await correct(sim)
+    await sim.post()
+    if is_resumed:
+        await sim.call("POST", f"/v1/endpoints/{endpoint['id']}/resume")
+    sim.skip_to(hours_later)
+    shown = await recover(sim.harness)
+    assert (shown["redriven"], shown["replayed"]) == (1, 3)
+
+
+async def test_recovery_includes_a_resend_that_failed(sim, app):
+    app.bad_status = 400
+    await add_retries(sim, 1)
+    await sim.call("POST", "/v1/dead-letters/redrive", {})
+    await sim.wait(1)
+    await correct(sim)
+    assert (await recover(sim.harness))["redriven"] == 1
+
+
+async def test_replay_ends_at_the_last_event_or_at_the_chosen_time(sim):
+    await sim.post()
+    await correct(sim)
+    await sim.post()
+    endpoint = await sim.harness.create()
+    until = sim.clock.runtime().now() + timedelta(hours=1)
+    assert await replay(sim.harness, endpoint, until=until.isoformat(), dry_run=True) == 1
+    assert await replay(sim.harness, endpoint) == 2
+
+
+@pytest.mark.usefixtures("app")
+async def test_export_includes_attempts_with_future_times(sim):
+    event = await sim.harness.post_event()
+    await sim.wait()
+    await correct(sim)
+    assert event["receipt_id"].encode() in (await sim.harness.get("/v1/attempts/export")).body
+
+
+@pytest.mark.parametrize("action", ["redrive", "discard"])
+async def test_confirmed_bulk_action_covers_the_counted_dead_letters(sim, action):
+    await sim.post()  # No endpoint wants it yet.
+    await sim.add_app()
+    sim.app.bad_status = 400
+    await add_retries(sim, 1)
+    await correct(sim)
+    counted = await sim.call("POST", f"/v1/dead-letters/{action}", {"type": "order.*", "dry_run": True})
+    done = await sim.call("POST", f"/v1/dead-letters/{action}", {"type": "order.*", "until": counted["as_of"]})
+    assert (counted["count"], done["count"]) == (2, 2)
+
+
+async def test_search_finds_new_events_in_a_range_that_was_indexed(sim):
+    index = WordIndex(sim.harness.database, block_events=1)
+    for hour in (-1, 9):
+        sim.skip_to(hour)
+        await sim.post()
+        while lease := await index.claim(sim.clock.runtime().now() + timedelta(minutes=1)):
+            await index.save(lease, await index.read(lease))
+    await correct(sim)
+    event = await sim.harness.post_event("order.needle")
+    receipt = ids.parse(ids.RECEIPT, event["receipt_id"])
+    within = IdRange(*ids.delivery_range(receipt))
+    async with sim.harness.database.transaction() as connection:
+        ranges, _ = await likely_ranges(connection, [b"needle"], [], within)
+    assert ranges == [within]
+    assert await sim.harness.count("search_blocks") == 1
+
+
+async def test_idempotency_key_still_finds_its_event(sim):
+    first = await sim.harness.post_event(idempotency_key="once")
+    await correct(sim)
+    assert (await sim.harness.post_event(idempotency_key="once"))["receipt_id"] == first["receipt_id"]
+
+
+async def test_ordered_events_keep_their_order(sim):
+    await sim.add_app(ordering="endpoint")
+    await sim.post("first")
+    await sim.post("second")
+    await correct(sim)
+    await sim.post("third")
+    arrived = []
+
+    def respond(claimed):
+        arrived.append(claimed.type)
+        return 200
+
+    sim.app.respond = respond
+    await sim.wait(1)
+    assert arrived == ["order.first", "order.second", "order.third"]
+
+
 async def test_source_that_falls_silent_is_reported(sim):
     await sim.start()
     await sim.add_vendor()
@@ -266,10 +363,10 @@ left join times_to_shift() s on s.name = c.relname
 where a.atttypid = 'timestamptz'::regtype and (a.attname = any (s.times) or s.special ? a.attname) is not true
 """
 HISTORY = """
-acked_at applied_at at canceled_at closed_at committed_at created_at dead_at disabled_at discarded_at enabled_at
+acked_at applied_at at canceled_at closed_at committed_at created_at dead_at discarded_at
 erased_at finished_at last_used_at made_at measured_at minute pruned_at read_at received_at redriven_at removed_at
 repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at swept_at
-taken_over_at unrouted_at updated_at verified_at void_at withdrawn_at
+taken_over_at updated_at verified_at void_at withdrawn_at
 """
 CHOSEN_OR_PROMISED = "deadline deliver_at expires_at previous_secret_expires_at since until"
 

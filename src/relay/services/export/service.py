@@ -22,6 +22,7 @@ from relay.services.fields import TENANT_HELP, Consumer, FilterText, TimestampIn
 from relay.services.parsing import bad_filter, not_found
 from relay.store.db.filters import UnknownConsumer
 from relay.store.history.export import ExportedAttempt
+from relay.store.maintenance.clock import end_of_history
 from relay.web import timestamps
 from relay.web.downloads import Download
 from relay.web.problems import ErrorCode, reject
@@ -81,7 +82,8 @@ async def export_attempts(ctx: Context, params: ExportQuery) -> Download:
         raise bad_filter("until", "The end of the period must be after its start.")
     scope, now = await ctx.resolve_tenants(params.tenant), ctx.deps.runtime.now()
     endpoints = None if params.endpoint is None else await _find_endpoints(ctx, scope, params.endpoint)
-    pages = ctx.deps.exports.attempts(scope, endpoints, params.since or ids.EPOCH, min(params.until or now, now))
+    end = await end_of_history(ctx.deps.database, now)
+    pages = ctx.deps.exports.attempts(scope, endpoints, params.since or ids.EPOCH, min(params.until or end, end))
     chunks = _encode(ctx, pages, is_csv=params.format == "csv")
     name = f"attempts-{now:%Y%m%d-%H%M%S}.{params.format}"
     # Reading the first chunk takes the slot, so that a busy process rejects the request before the response starts.

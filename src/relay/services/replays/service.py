@@ -15,6 +15,7 @@ from relay.services.parsing import invalid_field, not_found
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
 from relay.store.endpoints.config import NEWEST
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
+from relay.store.maintenance.clock import end_of_history
 from relay.store.replays.jobs import ReplayStore
 from relay.web import paging
 from relay.web.problems import ErrorCode, reject
@@ -29,9 +30,9 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     await ctx.use_storage(new.types, changes=1)  # The job and its audit entry both keep the types.
     types = None if new.types is None else tuple(new.types)
-    now = ctx.deps.runtime.now()
+    end = await end_of_history(ctx.deps.database, ctx.deps.runtime.now())
     # Limit both times to the range in which events can exist.
-    since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
+    since, until = (min(max(time, ids.EPOCH), end) for time in (new.since, new.until or end))
     spec = ReplaySpec(new.mode, since, until, types, new.dry_run, new.as_listed)
     try:
         replay = await ctx.deps.store(ReplayStore).create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)

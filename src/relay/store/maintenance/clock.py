@@ -16,6 +16,12 @@ READING_INTERVAL = timedelta(seconds=30)
 BATCH = 500
 
 
+async def end_of_history(database: Database, now: datetime) -> datetime:
+    """Return the end of a period that covers every event so far. It is after `now` if the clock was ahead."""
+    reading: datetime | None = await database.fetch_value("last_reading_before_step")
+    return now if reading is None else max(now, reading + 2 * READING_INTERVAL)
+
+
 class ClockWatch:
     """One process's view of the database's clock."""
 

@@ -47,12 +47,13 @@ create table service_settings (
     settings jsonb not null
 );
 
--- The periods between backward steps of the database's clock: the current one, and any whose stored times have yet to
--- be shifted. See functions/clock/.
+-- The periods between backward steps of the database's clock. Past ones are kept, because IDs keep their times.
+-- See functions/clock/.
 create table clock_periods (
     number integer primary key,
     read_at timestamptz not null,  -- The clock's latest reading in this period.
     step interval,  -- How far the clock then went back. Null for the current period.
+    is_shifting boolean not null default false,  -- Whether stored times have yet to move by `step`.
     shifted_tables text[] not null default '{}',
     reached jsonb  -- The key of the last row that the shift has handled in the next table.
 );

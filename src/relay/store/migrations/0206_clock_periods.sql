@@ -4,6 +4,7 @@ create table clock_periods (
     number integer primary key,
     read_at timestamptz not null,
     step interval,
+    is_shifting boolean not null default false,
     shifted_tables text[] not null default '{}',
     reached jsonb
 );

@@ -148,10 +148,13 @@ class TaskStep:
         if skipped["is_settling"]:  # An append that skips the endpoint may still commit.
             await self._continue(Phase.LIST, limits.poll_seconds)
             return
+        # An ID keeps its time when the clock is set back.
+        steps = await on(self._connection).fetch_value("clock_steps_since", task["since"] - CLOCK_MARGIN)
+        margin = CLOCK_MARGIN + steps
         # The span of the periods in which the endpoint was disabled. Both are None if there is none to recover.
         began, ended = skipped["began"], skipped["ended"]
-        skipped_from = ids.first_at(max(task["since"], began - CLOCK_MARGIN)) if began else None
-        skipped_before = ids.first_at(ended + CLOCK_MARGIN) if ended else None
+        skipped_from = ids.first_at(max(task["since"], began - margin)) if began else None
+        skipped_before = ids.first_at(ended + margin) if ended else None
         # `listed` is the last receipt that was considered. Continue after its highest possible delivery ID.
         _, last_delivery_id = ids.delivery_range(task["listed"])
         (page,) = await on(self._connection).fetch(
@@ -161,7 +164,7 @@ class TaskStep:
             endpoint=task["endpoint_id"],
             since=task["since"],
             after=last_delivery_id,
-            before=ids.first_at(task["started_at"] + CLOCK_MARGIN),
+            before=ids.first_at(task["started_at"] + margin),
             skipped_from=skipped_from,
             skipped_before=skipped_before,
             limit=limits.listed,

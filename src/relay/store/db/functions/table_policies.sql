@@ -101,7 +101,7 @@ language sql immutable as $$
         ('old_days',              'unused', null,     null,       null,      null),
         ('payload_cursors',       'unused', null,     null,       null,      null),
         ('success_expiry',        null,     null,     null,       null,      null),
-        ('clock_periods',         'unused', null,     null,       null,      null),
+        ('clock_periods',         null,     null,     null,       null,      null),
         ('heartbeats',            'age',    null,     null,       null,      null),
         ('service_settings',      null,     null,     null,       null,      null),
         ('last_verification',     null,     null,     null,       null,      null),

@@ -2,7 +2,7 @@
 --
 -- The shift visits each row once, in batches that commit with its position. Relay keeps working meanwhile, so a time
 -- moves only if it is in the future and its row does not show that the new clock wrote it. History and the times that
--- users chose stay as they are.
+-- users chose stay as they are. Dead letters and disabled periods move, because jobs compare their times with the present.
 
 -- List the times to shift, in order. A test requires a decision for every stored time.
 --
@@ -24,6 +24,7 @@ language sql immutable as $$
         ('urgent_events',      'tenant',        '{since}', null),
         ('portal_usage',       'tenant, quota', '{since}', null),
         ('heartbeats',         'process',       '{reported_at}', null),
+        ('disabled_periods',   'endpoint_id, disabled_at', '{disabled_at, enabled_at}', null),
         ('email_holds',        'tenant',        '{held_at}', null),
         ('email_recipients',   'tenant, address', '{last_sent_at, widespread_since, widespread_until}', jsonb_build_object(
             'due_at', 'shifted_end(c, t.due_at, t.last_sent_at, ''1 hour'')',
@@ -45,13 +46,16 @@ language sql immutable as $$
         ('replays',            'id',            '{next_step_at}', null),
         ('recoveries',         'id',            '{next_step_at}', null),
         ('recovery_tasks',     'id',            '{next_step_at}', null),
-        ('dead_letter_jobs',   'id',            '{next_step_at}', null),
         ('order_changes',      'id',            '{next_step_at}', null),
         ('order_marks',        'id',            '{held_until}', null),
-        ('deliveries', 'endpoint_id, id', '{claimed_at, generation_started_at, received_at}', jsonb_build_object(
+        ('deliveries', 'endpoint_id, id', '{
+            claimed_at, generation_started_at, received_at, redriven_at, dead_at}', jsonb_build_object(
             'due_at', 'shifted_due_time(c, t)',
             'scheduled_for', 'shifted_wait(c, t)',
             'lease_until', 'case when t.claimed_at > (c).future then shifted(c, t.lease_until) else t.lease_until end')),
+        ('receipts',           'tenant, id',    '{unrouted_at}', null),
+        ('dead_letter_jobs',   'id',            '{next_step_at, created_at}', jsonb_build_object(
+            'cursor', 'shifted_json(c, t.cursor, ''at'')')),
         ('order_timers',       'endpoint_id, order_key', '{wake_at}', null),
         ('payload_expiries',   'receipt_id',    '{due_at}', null),
         ('payload_scans',      'tenant',        '{stepped_at}', null),
@@ -72,13 +76,13 @@ begin
     if not pg_try_advisory_xact_lock(hashtextextended('clock shift', 0)) then
         return false;
     end if;
-    select p.* into period from clock_periods p where p.step is not null order by p.number limit 1;
+    select p.* into period from clock_periods p where p.is_shifting order by p.number limit 1;
     if not found then
         return false;
     end if;
     select s.* into target from times_to_shift() s where s.name <> all (period.shifted_tables) limit 1;
     if not found then
-        delete from clock_periods p where p.number = period.number;
+        update clock_periods p set is_shifting = false where p.number = period.number;
         return true;
     end if;
 
@@ -89,6 +93,14 @@ begin
     select now() + coalesce(sum(p.step), '0') + interval '2 minutes' into c.future
     from clock_periods p where p.number > period.number;
 
+    if target.name = 'search_blocks' then
+        -- New events get IDs in ranges that are already indexed without them, so those ranges must be indexed again.
+        delete from search_blocks b where b.end_id > first_id_at(c.since) and b.first_id = any (array(
+            select newest.first_id from search_blocks newest order by newest.first_id desc limit p_batch));
+        if found then
+            return true;
+        end if;
+    end if;
     last_key := shift_rows(c, target.name, period.reached, p_batch);
     update clock_periods p
     set reached = last_key,
@@ -108,12 +120,15 @@ language plpgsql set enable_sort = off set enable_incremental_sort = off as $$
 declare
     target record;
     is_next text := 'true';
-    -- Each condition on deliveries selects an index, so that finished deliveries are not read. `endpoint_id <> id` is
+    -- Each condition selects an index, so that delivered events are not read. `endpoint_id <> id` is
     -- always true. It implies the index's `endpoint_id is not null`, which PostgreSQL would drop from the query.
-    parts constant text[] := case when p_table <> 'deliveries' then array['true'] else array[
+    parts constant text[] := case p_table when 'deliveries' then array[
         'status = ''pending'' and scheduled_for is null and endpoint_id <> id',
         'status = ''pending'' and scheduled_for is not null and endpoint_id <> id',
-        'status = ''in_flight'''] end;
+        'status = ''dead'' and endpoint_id <> id',
+        'status = ''in_flight''']
+        when 'receipts' then array['unrouted_at is not null']
+        else array['true'] end;
     next_rows text;
     columns text;
     new_values text;

@@ -48,7 +48,7 @@ end $$;
 
 -- Shift the times in a notice recipient's memory or a source's activity. `p_field` is the name of this part of it.
 --
--- A report's `latest` and `expires_at` stay, because they are compared with history.
+-- A report's `expires_at` stays, because it is compared with history.
 create or replace function shifted_json(c clock_shift, p_part jsonb, p_field text default '') returns jsonb
 language plpgsql stable as $$
 begin
@@ -59,7 +59,7 @@ begin
                 from jsonb_each(p_part) e);
     elsif jsonb_typeof(p_part) = 'array' then
         return to_jsonb(array(select shifted_json(c, e, p_field) from jsonb_array_elements(p_part) e));
-    elsif p_field ~ '(^|_)(at|since|until|news)$' and p_field <> 'expires_at' and p_part #>> '{}' ~ '^\d{4}-\d\d-\d\dT' then
+    elsif p_field ~ '(^|_)(at|since|until|news|latest)$' and p_field <> 'expires_at' and p_part #>> '{}' ~ '^\d{4}-\d\d-\d\dT' then
         return to_jsonb(shifted(c, (p_part #>> '{}')::timestamptz));
     end if;
     return p_part;

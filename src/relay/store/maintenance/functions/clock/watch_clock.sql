@@ -17,10 +17,11 @@ begin
     end if;
     reading := clock_timestamp();
     if latest.read_at - reading >= interval '5 minutes' then
-        update clock_periods p set step = p.read_at - reading where p.number = latest.number returning p.step into step;
+        update clock_periods p set step = p.read_at - reading, is_shifting = true
+        where p.number = latest.number returning p.step into step;
         insert into clock_periods (number, read_at) values (latest.number + 1, reading);
     else
         update clock_periods p set read_at = reading where p.number = latest.number;
     end if;
-    has_shift := exists (select from clock_periods p where p.step is not null);
+    has_shift := exists (select from clock_periods p where p.is_shifting);
 end $$;
