@@ -59,6 +59,48 @@ async def test_long_retry_after_does_not_hold_the_endpoint_again(sim, status, or
     assert max(sim.app.requests.values()) == 4
 
 
+async def single_out_an_event(sim):
+    await sim.add_app()
+    sim.app.bad_status = retry_after(3600)
+    await sim.post("bad")
+    await sim.wait()
+    await sim.post()
+    await wait(sim, 61)
+    await wait(sim, 20)
+
+
+async def is_held(sim):
+    return bool(await sim.harness.sql("select from endpoint_state where held_until > now()"))
+
+
+async def test_new_events_of_a_throttled_account_wait_alone(sim):
+    await single_out_an_event(sim)
+    for throttled in range(2, 20):
+        await sim.post("bad")
+        await sim.wait()
+        await sim.post()
+        await sim.wait()
+        assert await pending(sim) == throttled
+        await wait(sim, 10)
+
+
+async def test_quota_holds_an_endpoint_that_also_singles_out_events(sim):
+    await single_out_an_event(sim)
+    sim.app.outage = retry_after(60)
+    for _ in range(10):
+        assert not await is_held(sim)
+        await sim.post()
+        await sim.wait()
+    assert await is_held(sim)
+
+    sim.app.outage = None
+    await wait(sim, 2)
+    sim.app.outage = retry_after(60)
+    await sim.post()
+    await sim.wait()
+    assert await is_held(sim)
+
+
 async def test_quota_holds_the_endpoint_when_it_throttles_a_retry(sim):
     await sim.add_app()
     requests = Counter()
@@ -72,7 +114,7 @@ async def test_quota_holds_the_endpoint_when_it_throttles_a_retry(sim):
     for remaining in (4, 3, 2, 1):
         await wait(sim, 80)
         assert await pending(sim) == remaining
-        assert await sim.harness.sql("select from endpoint_state where held_until > now()")
+        assert await is_held(sim)
 
 
 async def test_resend_starts_with_no_free_attempts_used(sim):

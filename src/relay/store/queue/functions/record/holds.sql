@@ -1,6 +1,28 @@
 -- A 429 holds its endpoint: nothing is sent to it until `held_until`. `_hold_seconds` in relay.domain.delivery.outcome
 -- decides for how long. These steps of update_endpoints decide which other endpoints are held with it, and store that.
 
+-- Return whether an event's first 429 waits alone, because the receiver is known to throttle only some events.
+--
+-- That is known while the latest throttled retry is singled out. Many first 429s in a row suggest a quota after all.
+create or replace function throttles_only_some(p_endpoint uuid) returns boolean language plpgsql stable as $$
+declare
+    max_in_a_row constant integer := 10;
+    max_read constant integer := 100;
+    accepted_at constant timestamptz := (select latest_success(s) from state_of(p_endpoint) s);
+    in_a_row integer;
+    retries uuid[];
+begin
+    select count(*) filter (where t.attempts = 1 and t.claimed_at > accepted_at),
+           array_agg(t.id order by t.claimed_at desc) filter (where t.attempts > 1)
+    into in_a_row, retries
+    from (select d.id, d.attempts, d.status, d.claimed_at, d.last_error from deliveries d
+          where d.endpoint_id = p_endpoint and d.claimed_at is not null
+            and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
+          order by d.claimed_at desc limit max_read) t
+    where t.status = 'pending' and t.last_error ~ '^(429|throttled)';
+    return in_a_row < max_in_a_row and is_singled_out(retries[1]) is true;
+end $$;
+
 -- Return the longest hold that the attempts request for each endpoint.
 --
 -- A hold extends to the endpoints that use the same credential, or to the whole transport if the platform said so.
@@ -17,7 +39,8 @@ begin
     end if;
     holds := array(
         select (held.id, max(request.seconds))::endpoint_hold
-        from (select a.endpoint_id, a.holds_transport, max(a.hold_seconds) as seconds from unnest(p_attempts) a
+        from (select a.endpoint_id, a.holds_transport, max(a.hold_seconds) as seconds, max(a.attempt) > 1 as has_retry
+              from unnest(p_attempts) a
               where a.hold_seconds is not null group by a.endpoint_id, a.holds_transport) request
         cross join lateral (select * from endpoints e0 where e0.id = request.endpoint_id offset 0) e
         cross join lateral (
@@ -31,6 +54,7 @@ begin
             where request.holds_transport and other.credential is not null and other.removed_at is null
               and other.transport = e.transport and other.other_transport is not distinct from e.other_transport
         ) held
+        where request.has_retry or e.credential is not null or not throttles_only_some(e.id)
         group by held.id);
     skipped := locked_by_apply(array(select h.endpoint_id from unnest(holds) h where h.endpoint_id <> all (p_endpoints)));
     return array(select h from unnest(holds) h where h.endpoint_id <> all (skipped));
