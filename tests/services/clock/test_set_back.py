@@ -247,6 +247,15 @@ async def test_recovery_includes_the_events_of_both_clocks(sim, is_resumed, hour
     assert (shown["redriven"], shown["replayed"]) == (1, 3)
 
 
+async def test_prune_keeps_an_endpoint_whose_backlog_has_future_times(sim):
+    endpoint = await sim.harness.create()
+    await sim.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    await sim.post()
+    await correct(sim)
+    reply = await sim.harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {}}, "prune": True})
+    assert reply.status == 422
+
+
 async def test_recovery_includes_a_resend_that_failed(sim, app):
     app.bad_status = 400
     await add_retries(sim, 1)

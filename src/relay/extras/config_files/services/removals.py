@@ -23,6 +23,7 @@ from relay.services.parsing import invalid_field, parse_filter
 from relay.services.preview.proposal import ProposedEndpoint
 from relay.store.endpoints.config import NEWEST
 from relay.store.history.listing import HistoryReader
+from relay.store.maintenance.clock import end_of_history
 from relay.web import timestamps
 from relay.wording.customers import with_uid
 
@@ -37,7 +38,8 @@ _OPEN_STATUSES = (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStat
 async def plan_removals(client: Client, plan: Plan, endpoints: Sequence[Endpoint]) -> None:
     runtime = client.deps.runtime
     # IDs sort by time, so every delivery from before the apply has a lower ID than `before`.
-    before, deadline = ids.first_at(runtime.now()), runtime.monotonic() + _DRAIN_SECONDS
+    before = ids.first_at(await end_of_history(client.deps.database, runtime.now()))
+    deadline = runtime.monotonic() + _DRAIN_SECONDS
     for endpoint in endpoints:
         path = ("endpoints", endpoint.config.name)
         async with plan.checking(*path):
