@@ -84,6 +84,7 @@ nav:
       - operations/monitoring.md
       - operations/security.md
       - operations/backup.md
+      - operations/off-site-copies.md
       - operations/maintenance.md
       - operations/upgrading.md
       - operations.md

@@ -3,9 +3,12 @@
 database.py activity    Print `migrating`, `idle` or `unreachable`.
 database.py keys        Print `none` if the installation has never had a credential, or else `some`.
 database.py open        Start the database if needed, print `open`, and keep it running until standard input ends.
+database.py facts       Print what a copy of the backup needs, as JSON. This includes the secret keys.
+database.py verify      Start the database if needed, print what it holds, and verify it.
 """
 
 import asyncio
+import json
 import sys
 from functools import partial
 
@@ -16,10 +19,16 @@ from relay.command_errors import CommandFailed
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
+from relay.store.backup.status import BackupStore
 
 IS_MIGRATING = """
 select exists (select from pg_stat_activity
                where datname = current_database() and application_name = 'relay migrate')"""
+COUNTS = """
+select (select count(*) from tenants where removed_at is null) as tenants,
+       (select count(*) from endpoints where removed_at is null) as endpoints,
+       (select count(*) from sources where removed_at is null and (auth <> '{}' or provider is not null)) as sources,
+       (select count(*) from keys where revoked_at is null) as keys"""
 TIMEOUT_SECONDS = 60.0
 
 
@@ -45,8 +54,41 @@ async def keep_open(settings: Settings) -> None:
         await asyncio.to_thread(sys.stdin.read)
 
 
+async def print_facts(settings: Settings) -> None:
+    installation = find_installation(settings)
+    async with installation.database("relay install", 1, timeout=TIMEOUT_SECONDS) as database:
+        with database_errors():
+            series = await BackupStore(database).series()
+            async with database.connection() as connection:
+                counts = await connection.fetchrow(COUNTS)
+                size = await connection.fetchval("select pg_database_size(current_database())")
+    facts = {
+        "series": series.id,
+        "is_empty": counts["tenants"] == 1 and not counts["endpoints"] and not counts["sources"],
+        "bytes": size,
+        "reserve_bytes": installation.volume.measure().reserve if installation.volume else 0,
+        "secret_keys": [key.expose() for key in installation.keys],
+    }
+    print(json.dumps(facts))
+
+
+async def verify(settings: Settings) -> None:
+    async with (
+        existing_database(settings, partial(print, file=sys.stderr)),
+        find_installation(settings).database("relay install", 1, timeout=TIMEOUT_SECONDS) as database,
+    ):
+        async with database.connection() as connection:
+            for name, count in (await connection.fetchrow(COUNTS)).items():
+                print(f"{name}: {count:,}", flush=True)
+        process = await asyncio.create_subprocess_exec(sys.executable, "-Im", "relay", "admin", "verify", "--text")
+        if await process.wait() != 0:
+            raise CannotRun("The data did not pass the verification.")
+
+
+ACTIONS = {"activity": print_activity, "keys": print_keys, "open": keep_open, "facts": print_facts, "verify": verify}
+
 if __name__ == "__main__":
-    action = {"activity": print_activity, "keys": print_keys, "open": keep_open}[sys.argv[1]]
+    action = ACTIONS[sys.argv[1]]
     try:
         with startup_errors():
             asyncio.run(action(read_settings(DATABASE)))

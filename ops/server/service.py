@@ -28,9 +28,8 @@ def _environment_files() -> list[str]:
     return re.findall(r"^(.+) \(ignore_errors=\w+\)$", _show("EnvironmentFiles"), re.MULTILINE)
 
 
-def _read_environment_files() -> dict[str, str]:
+def read_environment_files(paths: list[str]) -> dict[str, str]:
     """Have systemd itself read the files, because its syntax is not a shell's."""
-    paths = _environment_files()
     with tempfile.NamedTemporaryFile(dir="/run", prefix="relay-") as output:
         command = ["/usr/bin/systemd-run", "--quiet", "--collect", "--service-type=oneshot"]
         command += ["--property=LogLevelMax=notice", f"--property=StandardOutput=file:{output.name}"]
@@ -49,7 +48,7 @@ def read_environment() -> dict[str, str]:
     from_unit = dict(assignment.split("=", 1) for assignment in assignments)
     if not from_unit and not _environment_files():
         sys.exit("relay.service is missing. Run ops/server/install in your clone of Relay.")
-    return from_unit | _read_environment_files()
+    return from_unit | read_environment_files(_environment_files())
 
 
 def as_service(environment: dict[str, str]) -> dict[str, Any]:
@@ -65,6 +64,12 @@ def as_service(environment: dict[str, str]) -> dict[str, Any]:
     }
 
 
+def is_services(path: Path) -> bool:
+    """Return whether the service owns a directory above the path. It could plant a link there, so root stays out."""
+    directories = (*path.absolute().parents, *path.resolve().parents)
+    return any(each.exists() and each.lstat().st_uid == pwd.getpwnam(USER).pw_uid for each in directories)
+
+
 def describe_ignored_lines(path: Path, environment: dict[str, str]) -> list[str]:
     """Name each line that sets no variable. Its text is left out, because it can be a secret."""
     descriptions = []
@@ -74,7 +79,7 @@ def describe_ignored_lines(path: Path, environment: dict[str, str]) -> list[str]
         if not line or line.startswith(("#", ";")) or (equals and name.strip() in environment):
             continue
         is_continuation = any(line.strip("\"'\\") in value for value in environment.values())
-        setting = re.match(r"\W*(?:export\s+)?((?:RELAY|DATABASE)_\w+)", line)
+        setting = re.match(r"\W*(?:export\s+)?((?:RELAY|DATABASE|RESTIC)_\w+)", line)
         if setting or not is_continuation:
             named = f" ({setting[1]})" if setting else ""
             descriptions.append(

@@ -22,6 +22,7 @@ from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
+from relay.admin.backup.copies import find_copy_problem
 from relay.admin.backup.directory import SeriesDirectory, is_on_database_disk
 from relay.admin.backup.dump import Dump, describe_obstacles, file_errors
 from relay.admin.backup.files import STALL_SECONDS, Headroom, in_thread, new_file_in_thread
@@ -97,7 +98,7 @@ class Schedule:
                     except Exception as error:
                         await store.record_error(one_line(error) or repr(error))
                         raise
-                    await store.record_error(None)
+                    await store.record_error(await in_thread(partial(find_copy_problem, self.settings, now)))
         # A file server with a wrong clock makes every file look old. That must not cause a backup every minute.
         is_still_due = backups.is_due(newest, now)
         return backups.INTERVAL.total_seconds() if is_still_due else CHECK_SECONDS

@@ -6,6 +6,7 @@ import asyncio
 from dataclasses import replace
 from pathlib import Path
 
+from relay.admin.backup.copies import status_file
 from relay.admin.backup.directory import is_on_database_disk
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, NOT_CHECKED, Findings, ok, warning
 from relay.app.installation import one_line
@@ -34,6 +35,8 @@ async def diagnose_backups(database: Database, settings: Settings) -> Findings:
 async def _diagnose_location(directory: Path, settings: Settings) -> Findings:
     try:
         async with asyncio.timeout(CHECK_TIMEOUT_SECONDS):
+            if await asyncio.to_thread(status_file(settings).exists):  # The `backups` check covers the copies.
+                return ()
             shares_disk = await asyncio.to_thread(is_on_database_disk, directory, settings)
     except OSError as error:
         return (warning("backup disk", f"{NOT_CHECKED}. {directory}: {error.strerror or 'No response'}."),)

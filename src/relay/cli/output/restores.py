@@ -22,4 +22,5 @@ def describe_restore(restore: Restore) -> str:
 
 def show_restore(streams: Streams, restore: Restore) -> None:
     streams.mark_done("the database was restored")
+    streams.note("Starting Relay on this database sends its waiting events, even if it is only a copy for a test.")
     streams.result(restore_document(restore), f"The database is restored: {describe_restore(restore)}.")
