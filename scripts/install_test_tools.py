@@ -38,6 +38,7 @@ DEBIAN_PACKAGES = (
     "postgresql-15",
     "prometheus",
     "redis-server",
+    "restic",
     "ruby",
     "shellcheck",
 )

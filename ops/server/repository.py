@@ -89,7 +89,7 @@ class Repository:
     environment: dict[str, str]
 
     def _call(self, *arguments: str, timeout: int = TRANSFER_SECONDS, **streams: Any) -> subprocess.CompletedProcess:  # noqa: ANN401 - options of `run`
-        command = ["/usr/bin/restic", "--no-cache", *arguments]  # A cache could hide damage to the repository.
+        command = ["restic", "--no-cache", *arguments]  # A cache could hide damage to the repository.
         try:
             return subprocess.run(
                 command,

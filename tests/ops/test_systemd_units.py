@@ -34,13 +34,14 @@ def _analyze(*args: str | Path) -> subprocess.CompletedProcess[str]:
 
 
 def test_every_unit_is_tested() -> None:
-    assert {path.stem for path in DIRECTORY.iterdir()} == {*NAMES, SINGLE, CATCH_UP}
+    assert {path.stem for path in DIRECTORY.iterdir()} == {*NAMES, SINGLE, CATCH_UP, "relay-copy"}
 
 
 @pytest.mark.requires_tool("systemd-analyze")
 def test_systemd_accepts_units(tmp_path: Path) -> None:
     for path in DIRECTORY.iterdir():
-        (tmp_path / path.name).write_text(path.read_text().replace(COMMAND, str(PROGRAMS / "relay")))
+        text = path.read_text().replace(COMMAND, str(PROGRAMS / "relay"))
+        (tmp_path / path.name).write_text(text.replace("/opt/relay-server/bin", str(DIRECTORY.with_name("server"))))
     result = _analyze("verify", "--man=no", *sorted(tmp_path.iterdir()))
     assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
