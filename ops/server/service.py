@@ -24,7 +24,7 @@ def _show(name: str) -> str:
     return subprocess.check_output(command, text=True, timeout=TIMEOUT_SECONDS)
 
 
-def _environment_files() -> list[str]:
+def environment_files() -> list[str]:
     return re.findall(r"^(.+) \(ignore_errors=\w+\)$", _show("EnvironmentFiles"), re.MULTILINE)
 
 
@@ -46,9 +46,9 @@ def read_environment() -> dict[str, str]:
     # systemctl quotes for a shell, but shlex does not undo these two escapes.
     assignments = shlex.split(re.sub(r"\\([$`])", r"\1", _show("Environment")))
     from_unit = dict(assignment.split("=", 1) for assignment in assignments)
-    if not from_unit and not _environment_files():
+    if not from_unit and not environment_files():
         sys.exit("relay.service is missing. Run ops/server/install in your clone of Relay.")
-    return from_unit | read_environment_files(_environment_files())
+    return from_unit | read_environment_files(environment_files())
 
 
 def as_service(environment: dict[str, str]) -> dict[str, Any]:
@@ -97,7 +97,7 @@ def main(arguments: list[str]) -> None:
         case ["run", *command]:
             sys.exit(subprocess.call(command, **as_service(environment)))
         case ["ignored-lines"]:
-            for path in filter(Path.exists, map(Path, _environment_files())):
+            for path in filter(Path.exists, map(Path, environment_files())):
                 for description in describe_ignored_lines(path, environment):
                     print(description)
         case _:
