@@ -32,6 +32,7 @@ class Copy:
     is_empty: bool
     restore_mb: int  # The disk space that its download and restore need.
     restored_from: str  # The ID of the copy from which the installation began, if any.
+    keys: str = ""  # A hash of its secret keys.
 
     @property
     def is_daily(self) -> bool:
@@ -50,6 +51,7 @@ def _parse(snapshot: dict[str, Any]) -> Copy:
         is_empty=tags["is_empty"] == "True",
         restore_mb=int(tags["restore_mb"]),
         restored_from=tags["restored_from"],
+        keys=tags.get("keys", ""),
     )
 
 
