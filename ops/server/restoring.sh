@@ -3,6 +3,7 @@
 callers_directory=$PWD
 # shellcheck source=ops/server/install
 . "$(dirname "${BASH_SOURCE[0]}")/install"
+trap 'fail "Interrupted. You can repeat the command." 130' INT
 
 # Print the absolute path of a file that the caller named.
 given_file() {
