@@ -28,5 +28,6 @@ isolated() {
   # A change of user cancels --kill-child, so the namespace's first process must stay root. That is `timeout`.
   setpriv --pdeathsig KILL unshare --net --ipc --pid --mount-proc --kill-child timeout --foreground 2d \
     setpriv --reuid relay --regid relay --init-groups --no-new-privs setsid \
-    env -i -C / PATH="$PATH" LC_ALL=C.UTF-8 RELAY_DATA_DIR="$1" RELAY_POSTGRES_BIN="$programs" "${@:2}" < /dev/null 9>&-
+    env -i -C / PATH="$PATH" LC_ALL=C.UTF-8 RELAY_DATA_DIR="$1" RELAY_POSTGRES_BIN="$programs" "${@:2}" < /dev/null 9>&- \
+    2> >(sed -u '/this creates a new database/d; /Starting Relay on this database/d' >&2) # Advice for a manual restore
 }
