@@ -163,7 +163,7 @@ SLOW_RUN_server = $(SLOW_RUN) --dist loadfile
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,helm kube-apiserver)
 SLOW_TOOLS_containers := .tools/engine .tools/image-wheels
-SLOW_TOOLS_server := .tools/engine .tools/server
+SLOW_TOOLS_server := .tools/engine .tools/minio .tools/server
 SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq vendors)
 SLOW_TOOLS_generators := .tools/generators
 SLOW_TOOLS_system := .tools/vendors .tools/handlers

@@ -4,6 +4,7 @@ import pytest
 
 from tests.system.containers.clones import Clone
 from tests.system.containers.engine import private_engine
+from tests.system.containers.server.object_store import ObjectStore
 from tests.system.containers.server.traffic import running_receiver
 
 
@@ -22,3 +23,13 @@ def clone(tmp_path_factory):
 def receiver(engine):
     with running_receiver(engine) as running:
         yield running
+
+
+@pytest.fixture
+def object_store(engine, tmp_path):
+    store = ObjectStore(engine, tmp_path)
+    try:
+        store.start()
+        yield store
+    finally:
+        store.stop()

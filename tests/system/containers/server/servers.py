@@ -21,6 +21,7 @@ TEAM_ADDRESS = "172.17.0.1"  # The test's own address on the engine's network.
 HOME = "/root"  # On the server.
 CLONE = f"{HOME}/relay"
 INSTALL = "ops/server/install"
+RESTORE = "ops/server/restore"
 SETTINGS = "/etc/relay/relay.env"
 ROOT_CERTIFICATE = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
 # The last release whose tutorial built a server step by step.

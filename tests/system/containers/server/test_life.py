@@ -1,4 +1,4 @@
-"""One server's life, from 0.7.0's tutorial on Debian 12 to this version on Debian 13.
+"""One server's life, from 0.7.0's tutorial on Debian 12 to this version on Debian 13, and its replacement.
 
 Each step leaves Relay ready, the clone at `current`, and a valid RELAY_API_KEY in root's shell. To continue the life,
 add a step to `STEPS`.
@@ -11,6 +11,7 @@ import pytest
 
 from relay import __version__
 from tests.system.containers.engine import COMMAND_SECONDS, wait_until
+from tests.system.containers.server.loss import AFTER_THE_LOSS, BEFORE_THE_LOSS, Loss
 from tests.system.containers.server.servers import (
     DEBIAN_12,
     DEBIAN_13,
@@ -27,7 +28,9 @@ from tests.system.containers.server.traffic import Vendor
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 
 TUTORIAL = "docs/tutorials/set-up-a-server.md"
+ADOPTED = "/opt/relay-server/versions/adopted"
 TEAM = f"{TEAM_ADDRESS} 2001:db8::/48"
+READ_OWN_FILES = f"cat {SETTINGS} /var/lib/relay/secret-keys"
 BROKEN_START = """
 class PlantedFailure(Exception):
     pass
@@ -62,23 +65,37 @@ def set_up_by_the_old_tutorial(server, receiver):
     server.run("git checkout current")
 
 
-def upgrade(server, vendor):
-    read_own_files = f"cat {SETTINGS} /var/lib/relay/secret-keys"
-    own_files, keys, old_caddy = server.output(read_own_files), server.key_names(), server.invocation("caddy")
+def meet_a_version_that_cannot_start(server, vendor):
+    before, old_caddy = (server.output(READ_OWN_FILES), server.key_names()), server.invocation("caddy")
+    server.append("src/relay/app/up.py", BROKEN_START)
 
     def caddy_has_restarted():
         state = server.output("systemctl show caddy -p ActiveState -p InvocationID")
         return "ActiveState=active" in state and old_caddy not in state
 
     with vendor.sending(), ThreadPoolExecutor() as background:
-        installing = background.submit(server.install)
+        installing = background.submit(server.install, exit_code=1)
         wait_until("Caddy has its new file", lambda: installing.done() or caddy_has_restarted(), COMMAND_SECONDS)
         vendor.excuse_failures_so_far()
         result = installing.result()
 
+    assert "PlantedFailure" in result.stderr
+    assert server.active_code() == ADOPTED
+    assert HAND_BUILT.version in server.output("relay --version")
+    assert (server.output(READ_OWN_FILES), server.key_names()) == before
+    (backup,) = server.upgrade_backups()
+    server.run(f"rm {backup}; git checkout --force current")
+
+
+def upgrade(server, vendor):
+    own_files, keys = server.output(READ_OWN_FILES), server.key_names()
+
+    with vendor.sending():
+        result = server.install()
+
     assert __version__ in server.output("relay --version")
-    assert server.active_code().startswith("/opt/relay-server/versions/")
-    assert (server.output(read_own_files), server.key_names()) == (own_files, keys)
+    assert server.active_code() != ADOPTED
+    assert (server.output(READ_OWN_FILES), server.key_names()) == (own_files, keys)
     assert (result.stderr.count("Warning:"), "Debian 12" in result.stderr) == (1, True), result.stderr
     server.run("cmp ops/systemd/relay.service /etc/systemd/system/relay.service")
     shipped = server.output("cat ops/caddy/Caddyfile")
@@ -109,18 +126,6 @@ def meet_a_failed_download(server, vendor):
 
     assert (result.returncode, "No matching distribution" in result.stderr) == (1, True), result.stderr
     assert (server.invocation("relay"), server.active_code()) == before
-    server.run("git checkout --force current")
-
-
-def meet_a_version_that_cannot_start(server, vendor):
-    before = (server.invocation("caddy"), server.active_code())
-    server.append("src/relay/app/up.py", BROKEN_START)
-
-    with vendor.sending():
-        result = server.install(exit_code=1)
-
-    assert "PlantedFailure" in result.stderr
-    assert (server.invocation("caddy"), server.active_code()) == before
     server.run("git checkout --force current")
 
 
@@ -186,10 +191,10 @@ def upgrade_debian(server, vendor):
 
 
 STEPS = (
+    meet_a_version_that_cannot_start,
     upgrade,
     change_a_setting,
     meet_a_failed_download,
-    meet_a_version_that_cannot_start,
     replace_a_lost_key,
     let_the_upgrades_backup_expire,
     follow_the_old_recipes,
@@ -197,10 +202,18 @@ STEPS = (
 )
 
 
-def test_a_servers_life(engine, clone, receiver):
+def follow(steps, *arguments):
+    for step in steps:
+        print(f"--- {step.__name__}", flush=True)  # noqa: T201 - `pytest -s` shows the progress
+        step(*arguments)
+
+
+def test_a_servers_life(engine, clone, receiver, object_store):
     with new_server(engine, DEBIAN_12, clone) as server:
         set_up_by_the_old_tutorial(server, receiver)
         vendor = Vendor(server, receiver)
-        for step in STEPS:
-            print(f"--- {step.__name__}", flush=True)  # noqa: T201 - `pytest -s` shows the progress
-            step(server, vendor)
+        follow(STEPS, server, vendor)
+        loss = Loss(vendor, object_store)
+        follow(BEFORE_THE_LOSS, loss, server)
+    with new_server(engine, DEBIAN_13, clone) as replacement:
+        follow(AFTER_THE_LOSS, loss, replacement)

@@ -12,6 +12,7 @@ from tests.system.containers.server.servers import (
     DEBIAN_13,
     HOST,
     INSTALL,
+    RESTORE,
     ROOT_CERTIFICATE,
     SETTINGS,
     TEAM_ADDRESS,
@@ -127,7 +128,7 @@ def test_installed_packages_are_the_locked_versions(server):
 
 def test_tutorial_turns_on_notices(server, receiver):
     server.run(re.sub(r"https://\S+", f"http://{receiver.address}/notices", block(TUTORIAL, "relay notices").text))
-    wait_until("the first notice has arrived", lambda: "/notices" in receiver.paths)
+    wait_until("the first notice has arrived", lambda: receiver.accepted_at("/notices"))
 
 
 def test_second_run_keeps_everything_and_fails_no_request(server, receiver):
@@ -223,11 +224,16 @@ def test_root_restores_a_backup_from_its_home(server):
     assert server.key_names() == keys
 
 
-def test_manuals_restore_recipe(server):
+def test_backup_file_is_restored_only_after_the_database_is_moved_away(server):
     keys = server.key_names()
-    server.run("relay admin backup /var/backups/relay/saved.dump; relay keys create too-late --scope read")
-    recipe = block("docs/operations/backup.md", "mv /var/lib/relay").text.replace("FILE", "saved.dump")
-    server.run(f"cd ~; cp /var/lib/relay/secret-keys .\n{recipe}")
+    server.run("relay admin backup ~/file.dump; cp /var/lib/relay/secret-keys ~")
+    server.run("relay keys create too-late --scope read; systemctl stop relay")
+    restore = f"{RESTORE} --file ~/file.dump --secret-keys ~/secret-keys"
+    refused = server.run(restore, check=False)
+    assert (refused.returncode, "already has a database" in refused.stderr) == (1, True), refused.stderr
+
+    server.run(f"mv /var/lib/relay /var/lib/relay.old; {restore}")
+
     server.wait_until_ready()
     assert server.key_names() == keys
 

@@ -1,6 +1,6 @@
-"""A vendor that never retries, and the handler to which Relay forwards its webhooks.
+"""A vendor that never retries, a backend that publishes events, and the handler to which Relay delivers.
 
-Both are threads of the test that have joined the engine's network, so they outlive whatever happens to a server.
+All are threads of the test that have joined the engine's network, so they outlive whatever happens to a server.
 """
 
 import ctypes
@@ -12,7 +12,7 @@ import ssl
 import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -38,11 +38,23 @@ def _threads_on_network(engine, count):
     return ThreadPoolExecutor(count, initializer=join_network)
 
 
+@dataclass
+class Request:
+    """A request that the handler accepted."""
+
+    path: str
+    headers: dict[str, str]
+    body: bytes
+
+
 class _Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
+        if self.path in self.server.failing_paths:
+            self.send_error(500)
+            return
         self.server.bodies.setdefault(self.headers[ID_HEADER], set()).add(body)
-        self.server.paths.add(self.path)
+        self.server.accepted.append(Request(self.path, dict(self.headers), body))
         self.send_response(204)
         self.end_headers()
 
@@ -59,7 +71,11 @@ class Receiver(ThreadingHTTPServer):
         super().__init__((TEAM_ADDRESS, port), _Handler)
         self.address = f"{TEAM_ADDRESS}:{self.server_port}"
         self.bodies = {}
-        self.paths = set()
+        self.accepted = []
+        self.failing_paths = set()
+
+    def accepted_at(self, path):
+        return [request for request in self.accepted if request.path == path]
 
 
 @contextmanager
@@ -70,6 +86,29 @@ def running_receiver(engine, port=0):
             yield receiver
         finally:
             receiver.shutdown()
+
+
+@contextmanager
+def publishing(server, key):
+    """Publish events to a server that may have no certificate yet. Yield the set of the responses' statuses."""
+    statuses, stop = set(), threading.Event()
+    url = f"https://{server.address()}/v1/events"
+    headers = {"Host": HOST, "Authorization": f"Bearer {key}"}
+    event = {"type": "backend.ticked"}
+
+    def publish():
+        with httpx.Client(verify=False, headers=headers, timeout=REQUEST_SECONDS, trust_env=False) as client:  # noqa: S501 - see above
+            while not stop.wait(MAX_PAUSE_SECONDS / SENDERS):
+                with suppress(httpx.TransportError):
+                    statuses.add(client.post(url, json=event, extensions={"sni_hostname": HOST}).status_code)
+
+    with _threads_on_network(server.engine, 1) as thread:
+        publisher = thread.submit(publish)
+        try:
+            yield statuses
+        finally:
+            stop.set()
+    publisher.result()
 
 
 @dataclass
@@ -98,12 +137,14 @@ class Vendor:
         self.ingest_url = httpx.URL(source["ingest_url"])
 
     @contextmanager
-    def sending(self):
+    def sending(self, has_certificate=True):
         """Send before, during and after the block. Each request must get a 2xx, and arrive with its own body."""
         self.webhooks = []
         stop = threading.Event()
         url = self.ingest_url.copy_with(host=self.server.address())
-        trust = ssl.create_default_context(cadata=self.server.output(f"cat {ROOT_CERTIFICATE}"))
+        trust = False
+        if has_certificate:
+            trust = ssl.create_default_context(cadata=self.server.output(f"cat {ROOT_CERTIFICATE}"))
         with _threads_on_network(self.server.engine, SENDERS) as threads:
             senders = [threads.submit(self._send_until, stop, url, trust) for _ in range(SENDERS)]
             try:
