@@ -268,6 +268,16 @@ def test_up_dev_has_its_own_database(server):
     assert server.output(list_production) == production
 
 
+def test_version_whose_api_cannot_load_is_rolled_back(server):
+    """Its /readyz succeeds for a few seconds."""
+    old_code = server.active_code()
+    late_failure = "def _load_apis(*_):\n    __import__('time').sleep(5)\n    raise RuntimeError"
+    with appended(server, "src/relay/app/gateway.py", late_failure):
+        server.install(exit_code=1)
+    assert server.active_code() == old_code
+    assert server.key_names()
+
+
 def test_upgrade_waits_for_a_migration_that_outlasts_the_time_for_a_start(server):
     start_seconds = int(re.search(r"^START_SECONDS=(\d+)", read_current(INSTALL), re.MULTILINE)[1])
     number = int(server.output(f"ls {MIGRATIONS}/*.sql | wc -l")) + 1
