@@ -114,6 +114,15 @@ def test_event_beyond_work_limit_matches(pattern):
     assert rejecting.matches(event([0] * 100, steps_left=99))
 
 
+def test_filters_of_one_event_add_up_their_steps():
+    shared = event([0] * 100)
+
+    for wanted in ("x", "y"):
+        assert not check_filter({"data": wanted}).matches(shared)
+
+    assert shared.steps_used == 200
+
+
 def test_rule_applies_its_filter():
     plain = Rule(UUID(int=1), "a", "acct_a", ("*",))
     filtered = Rule(UUID(int=2), "b", "acct_a", ("*",), check_filter({"id": "other"}))
