@@ -9,9 +9,12 @@ from relay.domain import ids
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.store.maintenance.clock import ClockWatch
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
+from tests.services.endpoints.editing import destination
 from tests.services.resending.recoveries import outage as stage_outage
 from tests.services.resending.recoveries import recover
-from tests.services.resending.replays import replay
+from tests.services.resending.replays import pending, replay
+from tests.services.sources.links import SECRET, post
+from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.support.pull import Consumer
 
 HOUR = 3600
@@ -365,6 +368,38 @@ async def test_batch_does_not_read_the_whole_backlog(sim):
         assert 20 <= await connection.fetchval(read) - before < 200
 
 
+async def signable_events(harness):
+    """Return the receipts that a new handler gets in a replay, and check that a dispatcher would sign the same ones."""
+    handler = await harness.create(source="code", sign_as_vendor=True)
+    await replay(harness, handler)
+    replayed = list(await pending(harness, handler))
+    cutoff = (await destination(harness, handler)).vendor.cutoff
+    for receipt, *event in await harness.sql("select receipt_id, number, received_at, now() from journal"):
+        assert cutoff.excludes(*event) is (ids.write(ids.RECEIPT, receipt) not in replayed)
+    return replayed
+
+
+@pytest.mark.parametrize("is_replaced_while_ahead", [True, False])
+async def test_new_account_signs_only_its_own_events(sim, is_replaced_while_ahead):
+    harness, new_secret = sim.harness, "another-accounts-secret"
+    await authenticate(harness)
+    old = await create_source(harness, "code", provider="github", secret=SECRET)
+    await post(harness, old, github_secret=SECRET)
+    if not is_replaced_while_ahead:
+        await set_back(sim)
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    new = await create_source(harness, "code", provider="github", secret=new_secret)
+    if is_replaced_while_ahead:
+        await set_back(sim)
+    own = await post(harness, new, github_secret=new_secret)
+
+    assert await signable_events(harness) == [own]
+    await shift(sim)
+    assert await signable_events(harness) == [own]
+    sim.skip_to(10)
+    assert await signable_events(harness) == [own]
+
+
 UNSHIFTED_TIMES = """
 select c.relname, a.attname from pg_attribute a
 join pg_class c on c.oid = a.attrelid and c.relname in (select name from table_policies())
@@ -375,7 +410,7 @@ HISTORY = """
 acked_at applied_at at canceled_at closed_at committed_at created_at dead_at discarded_at
 erased_at finished_at last_used_at made_at measured_at minute pruned_at read_at received_at redriven_at removed_at
 repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at swept_at
-taken_over_at updated_at verified_at void_at withdrawn_at
+updated_at verified_at void_at withdrawn_at
 """
 CHOSEN_OR_PROMISED = "deadline deliver_at expires_at previous_secret_expires_at since until"
 

@@ -268,7 +268,7 @@ async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness
         new |= (await harness.send("POST", f"{SOURCES}/{new['id']}/rotate", {"secret": secret})).json()
     assert (new["warnings"] == []) is is_same
     await post(harness, new, ("x-gitlab-token", secret))
-    assert ((await destination(harness, old["endpoint"])).vendor.replaced_at is None) is is_same
+    assert ((await destination(harness, old["endpoint"])).vendor.cutoff is None) is is_same
     delivery = (await pending(harness, old["endpoint"]))[receipt]
     assert ((await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status < 300) is is_same
     for signs, expected in ((True, 1 + is_same), (False, 2)):
@@ -308,7 +308,7 @@ async def test_one_name_in_two_tenants_and_the_deletion_of_one(harness, organiza
         own = await post(harness, source, ("x-gitlab-token", customer * 9))
         assert list(await pending(harness, source["endpoint"])) == [own]
         vendor = (await destination(harness, source["endpoint"])).vendor
-        assert (vendor.secret.expose(), vendor.replaced_at) == (customer * 9, None)
+        assert (vendor.secret.expose(), vendor.cutoff) == (customer * 9, None)
         await CustomerDeletions(harness.database).start(source["tenant"])
         while await DeletionSteps(harness.database, settle_seconds=0).take_step():
             pass
@@ -327,7 +327,7 @@ async def test_source_that_an_earlier_release_created_again_keeps_its_events(har
             await harness.sql("update sources set created_since_0_5 = false, is_continued = false")
             await harness.sql("update sources set secret_id = null where removed_at is not null")  # As retention does.
         vendor = (await destination(harness, handler)).vendor
-        assert (vendor.replaced_at is None, vendor.provider_since) == (secret == SECRET, None)
+        assert (vendor.cutoff is None, vendor.provider_since) == (secret == SECRET, None)
         assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == (secret == SECRET)
 
 

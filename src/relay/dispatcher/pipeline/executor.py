@@ -263,11 +263,11 @@ def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
     """Return whether an endpoint that is tied to one source may get this event.
 
     A matching source name is not enough in two cases. The event may be from an application that had the vendor source's
-    name. Or it may be older than the source's `replaced_at`, which means that another account's secret accepted it.
+    name. Or it may be older than the source's cutoff, which means that another account's secret accepted it.
     """
     if claimed.source != endpoint.source:
         return may_receive(endpoint.source, claimed.source)
     if is_from_namesake(endpoint.unmarked_period, claimed.received_at, is_marked=VENDOR_MARK in claimed.forwarded):
         return False
-    replaced_at = endpoint.vendor.replaced_at if endpoint.vendor else None
-    return replaced_at is None or claimed.received_at >= replaced_at
+    cutoff = endpoint.vendor.cutoff if endpoint.vendor else None
+    return cutoff is None or not cutoff.excludes(claimed.position.number, claimed.received_at, claimed.claimed_at)

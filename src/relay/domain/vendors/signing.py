@@ -45,6 +45,24 @@ class CannotSign(Exception):
         self.is_temporary = is_temporary
 
 
+class Cutoff(NamedTuple):
+    """The time and the journal number at which a source's name last passed to another account's secret.
+
+    A deleted source's or a restricted customer's secret accepted the earlier events, so the new one must not sign them.
+    Releases before 0.8.0 stored no number.
+    """
+
+    at: datetime
+    number: int | None
+
+    def excludes(self, number: int, received_at: datetime, now: datetime) -> bool:
+        """Return whether an event is earlier. The SQL function `may_receive` has the same rule."""
+        if self.number is None:
+            return received_at < self.at
+        # The time catches a request that was still in progress. It is in the future only if the clock was set back.
+        return number < self.number or received_at < self.at <= now
+
+
 @dataclass(frozen=True, slots=True)
 class SigningSource:
     """The current state of a handler's source. `options` is None unless it is a readable vendor source."""
@@ -58,9 +76,7 @@ class SigningSource:
     is_removed: bool = False
     # Whether requests are only shown, so that their signatures and credentials are masked.
     is_masked: bool = False
-    # Events before this time were accepted with another account's secret: that of a deleted source or of a
-    # restricted customer.
-    replaced_at: datetime | None = None
+    cutoff: Cutoff | None = None
     # Whether the handler's own secret was copied from an earlier source, and this source has no secret to replace it.
     has_orphaned_copy: bool = False
     # Decrypts the stored headers that hold a credential.

@@ -66,9 +66,8 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
     if vendor is None or not vendor.has_sent(event):
         raise invalid_field(None, "The event is not from an existing vendor source.")
     vendor.require_control()  # Only an admin of the tenant that set the secret may sign with it.
-    # Events from before this time were accepted with another account's secret, so the current one must not sign them.
-    replaced_at = await ctx.sources.source_replaced_at(ctx.tenant, vendor.name)
-    if replaced_at is not None and event.received_at < replaced_at:
+    cutoff = await ctx.sources.cutoff(ctx.tenant, vendor.name)
+    if cutoff is not None and cutoff.excludes(event.number, event.received_at, ctx.deps.runtime.now()):
         raise invalid_field(None, "A deleted source's or a customer's secret accepted the event. Sign with your own.")
     if vendor.has_public_key and TEST_MARK in event.forwarded:
         raise invalid_field(None, "A test has no signature, because only the vendor has the private key.")

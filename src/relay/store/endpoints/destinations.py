@@ -24,7 +24,7 @@ from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.transformations.script import Script
 from relay.domain.vendors.options import VendorOptions
-from relay.domain.vendors.signing import SigningSource
+from relay.domain.vendors.signing import Cutoff, SigningSource
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.handlers import HandlerStore
@@ -90,7 +90,7 @@ class Destinations:
                 previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
                 provider_since=row["provider_since"],
                 is_removed=row["is_removed"],
-                replaced_at=row["replaced_at"],
+                cutoff=Cutoff(row["replaced_at"], row["cutoff_number"]) if row["replaced_at"] else None,
                 has_orphaned_copy=row["has_orphaned_copy"],
                 token_key=readable_secret(self._vault, row["token_key_ciphertext"]),
             )

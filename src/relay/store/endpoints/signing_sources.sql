@@ -14,7 +14,7 @@ select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as 
        e.signature in ('stripe', 'github') and (s.provider is distinct from e.signature or s.secret_id is null)
            and (select k.copied_from = h.source and k.created_at < s.created_at from secrets k where k.id = e.secret_id)
                is true as has_orphaned_copy,
-       source_replaced_at(e.tenant, h.source) as replaced_at, s.secret_id, s.previous_secret_id,
+       cutoff.replaced_at, cutoff.number as cutoff_number, s.secret_id, s.previous_secret_id,
        (select c.ciphertext from secrets c
         where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())
           and not (s.scheme_by_customer and s.customer_owns_from is null and is_restricted_customer(e.tenant))),
@@ -25,6 +25,7 @@ select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as 
           and (s.customer_owns_from > now() and is_restricted_customer(e.tenant)) is not true) as previous_ciphertext
 from unnest($1::uuid[], $2::text[]) as h (id, source)
 cross join lateral (select e0.tenant, e0.public_only, e0.signature::text, e0.secret_id from endpoints e0 where e0.id = h.id offset 0) e
+cross join lateral source_cutoff(e.tenant, h.source) cutoff
 left join lateral (
     select * from sources a
     where a.tenant = e.tenant and a.name in (h.source, h.source || ':' || e.tenant) and a.removed_at is null

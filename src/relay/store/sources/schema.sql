@@ -39,7 +39,10 @@ create table sources (
     is_continued boolean not null default false,  -- Whether this deleted source was created again with the same secret.
     expect_every_seconds integer,  -- A longer silence causes a notice.
     rejected jsonb,  -- The latest run of rejected requests. See `add_rejected`.
-    seen_types jsonb  -- Whether an endpoint got the latest event of each type. See `add_seen_types`.
+    seen_types jsonb,  -- Whether an endpoint got the latest event of each type. See `add_seen_types`.
+    -- The tenant's next journal number at `removed_at` and at `taken_over_at`. Releases before 0.8.0 left them null.
+    removed_number bigint,
+    taken_over_number bigint
 );
 alter table sources add constraint sources_vendor_check check (
     provider is null

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from datetime import datetime
 from typing import Any, NamedTuple
 from uuid import UUID
 
@@ -30,6 +29,7 @@ from relay.domain.auth.vendor_sources import (
 )
 from relay.domain.endpoints.source_link import UnmarkedPeriod, VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
+from relay.domain.vendors.signing import Cutoff
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource, write_unique
 from relay.store.db.calls import Connection, Queryable, on
 from relay.store.db.database import set_lock_timeout
@@ -134,13 +134,10 @@ class SourceStore:
     async def revoked_secrets(self, tenant: str, source_id: UUID) -> Revocations:
         return await self._credentials.revocations(tenant, source_id).read(self._database)
 
-    async def source_replaced_at(self, tenant: str, name: str) -> datetime | None:
-        """Return when the source's name last passed to the secret of another vendor account, or None if it never did.
-
-        Earlier events may be the other account's, so the new secret must not sign them.
-        """
-        replaced_at: datetime | None = await self._database.fetch_value("source_replaced_at", tenant, name)
-        return replaced_at
+    async def cutoff(self, tenant: str, name: str) -> Cutoff | None:
+        """Return when the source's name last passed to another account's secret, or None if it never did."""
+        (row,) = await self._database.fetch("source_cutoff", tenant, name)
+        return Cutoff(row["replaced_at"], row["number"]) if row["replaced_at"] else None
 
     async def unmarked_period(self, tenant: str, name: str) -> UnmarkedPeriod | None:
         """Return the period in which only a vendor could use this name. It identifies vendor events from 0.3.0."""

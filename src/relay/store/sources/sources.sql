@@ -89,6 +89,6 @@ returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_sub
 -- name: remove_source
 -- parameters: tenant, id
 -- index: sources_page
-update sources s set removed_at = now()
+update sources s set removed_at = now(), removed_number = next_journal_number($1)
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
 returning source_name(s.name);

@@ -42,10 +42,10 @@ order by s.removed_at desc limit 10;
 -- The key of a source's token headers is the secret that has the source's ID.
 select k.id, k.ciphertext from secrets k where k.id = any ($1::uuid[]) order by array_position($1, k.id);
 
--- name: source_replaced_at
+-- name: source_cutoff
 -- parameters: tenant, name
 -- index:
-select source_replaced_at($1, $2);
+select c.replaced_at, c.number from source_cutoff($1, $2) c;
 
 -- name: unmarked_period
 -- parameters: tenant, name

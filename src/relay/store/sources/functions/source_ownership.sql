@@ -37,7 +37,8 @@ begin
     if sets_source_secret(new) and new.at >= now() and (select t.parent is not null from tenants t where t.id = new.tenant) then
         if is_own_source_change(new) is not true and is_restricted_customer(new.tenant) then
             update sources s
-            set taken_over_at = clock_timestamp(), previous_secret_id = null, previous_secret_expires_at = null
+            set taken_over_at = clock_timestamp(), taken_over_number = next_journal_number(s.tenant),
+                previous_secret_id = null, previous_secret_expires_at = null
             where s.id = replace(new.subject, 'src_', '')::uuid and s.url_token is not null and s.customer_owns_from is not null;
         end if;
         update sources s

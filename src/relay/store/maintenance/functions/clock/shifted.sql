@@ -12,6 +12,12 @@ returns timestamptz language sql stable as $$
                 else shifted(c, p_end) end
 $$;
 
+-- Move a source's cutoff to before every event of the new clock, if its journal number still excludes the earlier events.
+create or replace function shifted_cutoff(c clock_shift, p_time timestamptz, p_number bigint) returns timestamptz
+language sql volatile as $$
+    select case when p_time > clock_timestamp() and p_number is not null then least(p_time - c.step, c.since) else p_time end
+$$;
+
 -- Shift the end of a planned wait. An endpoint's delay moves with its event, but the event's `deliver_at` stays.
 create or replace function shifted_wait(c clock_shift, d deliveries) returns timestamptz language plpgsql stable as $$
 declare
