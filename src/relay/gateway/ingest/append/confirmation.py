@@ -1,7 +1,7 @@
 """Wait for a quorum of database servers to confirm appended events, and cancel events that are not confirmed in time.
 
 A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
-same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
+same idempotency key. A failover can lose the cancellation, so every 503 here says that the event may be delivered.
 
 A `QuorumBarrier` does the waiting. Each event's `AppendResult` says what there is to confirm:
 
@@ -36,13 +36,6 @@ from relay.web.problems import ErrorCode, Problem
 VOID_SECONDS = 0.5
 """How long to wait for the database to cancel an unconfirmed event before reporting its outcome as unknown."""
 
-QUORUM_TIMED_OUT = Problem(
-    ErrorCode.JOURNAL_QUORUM,
-    (
-        "The event was not accepted because too few database replicas confirmed it in time. Send it again. If "
-        "it had an Idempotency-Key, use the same one."
-    ),
-)
 QUORUM_UNAVAILABLE = Problem(
     ErrorCode.JOURNAL_QUORUM,
     "Relay is not accepting events because too few database replicas are available. Send the event again later.",
@@ -89,16 +82,14 @@ class ConfirmationResult:
             case AppendResult.REPLAYED:
                 if self.surviving_originals is None:
                     return UNCONFIRMED
-                if receipt not in self.surviving_originals:
-                    return QUORUM_TIMED_OUT
-                return None if self.confirmed else QUORUM_UNCERTAIN
+                return None if self.confirmed and receipt in self.surviving_originals else QUORUM_UNCERTAIN
             case AppendResult.APPENDED | AppendResult.REVIVED:
                 void_result = self.void_results.get(receipt)
                 if self.confirmed or void_result is VoidResult.CONFIRMED:  # The replicas may have caught up late.
                     return None
                 if void_result is None:  # The attempt to cancel the event failed or timed out.
                     return UNCONFIRMED
-                return QUORUM_TIMED_OUT if void_result is VoidResult.VOID else QUORUM_UNCERTAIN
+                return QUORUM_UNCERTAIN
             case _:
                 assert_never(result)
 
