@@ -118,6 +118,11 @@ async def run_service(
         embedded.embedded_dsn(settings.data_dir.expanduser().absolute())
     else:
         check_database(settings)
+    if isinstance(settings.backup_dir, Path):
+        warn(
+            f"`relay {role}` writes no backups, and ignores RELAY_BACKUP_DIR={settings.backup_dir}. "
+            "Run `relay admin backup FILE` every day, or use your database's own backups and set RELAY_BACKUP_DIR=off."
+        )
     listener = bind_socket(role, settings)
     if role is Role.GATEWAY:
         warn_if_ipv6_only(bound_address(listener), warn)

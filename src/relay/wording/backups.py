@@ -45,5 +45,8 @@ def describe_backups(status: BackupStatus) -> str:
     if status.directory is None:
         return f"{last} Set RELAY_BACKUP_DIR for daily backups."
     if status.state is BackupState.OVERDUE:
-        return f"{last} Check that `relay up` is running and that {status.directory} responds."
-    return f"{last} Daily backups go to {status.directory}."
+        return (
+            f"{last} Check that `relay up` is running and that {status.directory} responds. Separate services write no "
+            "backups: run `relay admin backup FILE` every day, or use another tool and set RELAY_BACKUP_DIR=off."
+        )
+    return f"{last} While `relay up` runs, daily backups go to {status.directory}."

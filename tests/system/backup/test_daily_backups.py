@@ -323,6 +323,28 @@ async def test_restart_without_the_directory_is_a_problem_unless_backups_are_off
             assert ((await BackupStore(pool).status()).state, bool(warnings)) == (state, state == "stopped")
 
 
+@pytest.mark.parametrize("kind", ["gateway", "dispatcher"])
+async def test_separate_service_reports_backups_truthfully(installation, pool, tmp_path, kind):
+    store, directory = BackupStore(pool), tmp_path / "unused"
+    await store.register(str(directory), is_embedded=False)  # As `relay up` left it.
+    await store.record_manual(timedelta(days=40).total_seconds())
+    installation.environment.pop("RELAY_BACKUP_DIR", None)
+
+    async def start(**settings):
+        service = getattr(installation, kind)(**settings)
+        service.stop()
+        has_warned = f"RELAY_BACKUP_DIR={directory}" in service.log_tail()
+        finding, *_ = await diagnose_backups(pool, read(installation.environment))
+        return has_warned, (await store.status()).needs_attention, finding.level
+
+    assert await start(backup_dir=str(directory)) == (True, True, "warning")
+    assert not directory.exists()
+    assert await start(backup_dir="off") == (False, False, "ok")
+    assert await start() == (False, False, "warning")
+    await store.record_manual(0.0)
+    assert await start() == (False, False, "ok")
+
+
 @pytest.mark.usefixtures("week")
 async def test_doctor_warns_of_backups_on_the_embedded_databases_disk(schedule, pool, tmp_path):
     (tmp_path / "data/pg/r1").mkdir(parents=True)

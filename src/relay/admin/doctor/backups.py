@@ -10,8 +10,9 @@ from relay.admin.backup.copies import status_file
 from relay.admin.backup.directory import is_on_database_disk
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, NOT_CHECKED, Findings, ok, warning
 from relay.app.installation import one_line
-from relay.domain.backups import BackupState
+from relay.domain.backups import OVERDUE, BackupState
 from relay.settings import Settings
+from relay.settings.parsers import OFF
 from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -27,6 +28,11 @@ async def diagnose_backups(database: Database, settings: Settings) -> Findings:
         status = replace(status, is_embedded=True)
     text = describe_backups(status)
     is_healthy = status.state in (BackupState.RECENT, BackupState.EXTERNAL)
+    is_off = status.is_off or settings.backup_dir == OFF
+    # Only the doctor warns of this, because a managed database has its own backups.
+    if status.state is BackupState.EXTERNAL and not is_off and status.age is not None and status.age >= OVERDUE:
+        is_healthy = False
+        text += " Check the job that runs `relay admin backup`. If you use another tool, set RELAY_BACKUP_DIR=off."
     finding = ok("backups", text) if is_healthy else warning("backups", text)
     location = () if status.directory is None else await _diagnose_location(Path(status.directory), settings)
     return (finding, *location)

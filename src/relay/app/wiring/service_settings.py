@@ -1,7 +1,7 @@
 """Publish a service's settings in the database, so that `relay doctor` can check those instead of its shell's.
 
-Two facts for notices are published too, because other processes need them: the base URL for links, and whether the
-dispatcher can send email.
+Three facts for notices are published too, because other processes need them: the base URL for links, whether the
+dispatcher can send email, and whether backups are off.
 """
 
 from __future__ import annotations
@@ -13,6 +13,8 @@ from relay.domain.telemetry.events import Process
 from relay.process.context import WorkerContext
 from relay.process.sockets import bound_address, local_url
 from relay.settings import Settings, effective_settings
+from relay.settings.parsers import OFF
+from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.service_settings import save_service_settings
@@ -61,6 +63,8 @@ async def publish_settings(database: Database, process: Process, work: WorkerCon
     binds = {"bind": str(settings.bind), "metrics_bind": str(settings.metrics_bind)}
     try:
         await save_service_settings(database, process.value, published_settings(settings) | binds | for_notices)
+        if settings.database_url is not None:  # Otherwise `relay up` is running, and stores its own choice.
+            await BackupStore(database).set_off(is_off=settings.backup_dir == OFF)
     except StoreUnavailable as error:
         detail = f"`relay doctor` cannot see this service's settings: {one_line(error)}"
         logger.warning("settings_not_published", extra={"fields": {"detail": detail}})

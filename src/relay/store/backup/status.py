@@ -36,6 +36,13 @@ class BackupStore:
         await self._database.execute("register_backups", is_embedded, directory, is_off)
         return (await self.series()).id
 
+    async def set_off(self, *, is_off: bool) -> None:
+        """Store whether an external database's backups are off. If they are not, any schedule is still expected."""
+        if is_off:
+            await self.register(None, is_embedded=False, is_off=True)
+        else:
+            await self._database.execute("expect_backups")
+
     async def series(self) -> Series:
         series = await self._database.fetch_one("read_backup_series", into=Series)
         assert series is not None, "`register` creates the row"

@@ -31,6 +31,11 @@ set is_embedded = $1, directory = $2, is_off = $3, error = null, failing_since =
     seen_directory = case when not $3 then b.seen_directory end
 where (b.is_embedded, b.directory, b.is_off) is distinct from ($1, $2, $3);
 
+-- name: expect_backups
+-- parameters:
+-- index:
+update backup_status set is_off = false where is_off and not is_embedded;
+
 -- name: start_backup_series
 -- parameters:
 -- index:
