@@ -45,7 +45,7 @@ class FaultyProxy:
     """A proxy for the server in a DSN. Use it as an async context manager.
 
     `blackholed_statements` counts the statements that `blackhole_next` hit, and `dropped_responses`
-    those that `drop_next_response` hit.
+    those that `drop_next_response` hit. `latency` adds that many seconds to each request.
     """
 
     def __init__(self, dsn: str) -> None:
@@ -60,6 +60,7 @@ class FaultyProxy:
         self._flowing.set()
         self._is_down = False
         self._blackholes_new = False
+        self.latency = 0.0
         self.dropped_responses = 0
         self.blackholed_statements = 0
 
@@ -176,6 +177,8 @@ class FaultyProxy:
                 statement = connection.executed_statement(data)
                 if self._armed and statement is not None and self._drop_pattern in data:
                     connection.dropping_response.set()
+                if self.latency:
+                    await asyncio.sleep(self.latency)
                 upstream.write(data)
                 if (
                     self._blackhole_pattern is not None

@@ -134,7 +134,7 @@ class TenantStore:
             with _index_errors():
                 updated_at = await on(connection).fetch_value("update_tenant", tenant=tenant, config=_json(config))
             if config.strict_schemas != before.config.strict_schemas:
-                await bump_version(lambda: on(connection).execute("bump_schemas"))
+                await bump_version(connection, "bump_schemas")
             await audit.append(
                 connection,
                 self._author,

@@ -49,7 +49,7 @@ async def bump_credentials(connection: Connection, seen_version: int | None) -> 
     A shared transaction postpones the increment until its end, and leaves the check to `require_unchanged`.
     """
     if current_shared():
-        await bump_version(lambda: on(connection).execute("bump_credentials", None))
+        await bump_version(connection, "bump_credentials", None)
     elif await on(connection).fetch_value("bump_credentials", seen_version) is None:
         raise CredentialsChanged
 
@@ -77,4 +77,6 @@ async def require_unchanged(connection: Connection, seen_version: int, tenants: 
         await check()
 
     await check()
-    await bump_version(lock_and_check)  # This postpones the step until the shared transaction's end.
+    shared = current_shared()
+    assert shared is not None, "only a shared transaction needs this check"
+    shared.checks.append(lock_and_check)

@@ -108,6 +108,13 @@ def on(connection: Queryable) -> StatementRunner:
     return connection if isinstance(connection, StatementRunner) else _Borrowed(connection)
 
 
+async def execute_many(connection: Connection, name: str, arguments: Sequence[tuple[object, ...]]) -> None:
+    """Run a statement once for each tuple of positional arguments, in order and in one round trip."""
+    if arguments:
+        sql, *_ = statements.bind(name, *arguments[0])
+        await connection.executemany(sql, arguments)
+
+
 def read_rows(
     rows: Sequence[asyncpg.Record], into: type[T], computed: Callable[[asyncpg.Record], dict[str, Any]] | None = None
 ) -> list[T]:

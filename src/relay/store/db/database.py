@@ -36,6 +36,9 @@ from relay.store.disk.guard import DiskGuard
 DEFAULT_TIMEOUT_SECONDS = 30.0
 """Time limit for one use of a connection, from requesting the connection to the end of its transaction."""
 
+SHARED_TRANSACTION_SECONDS = 600.0
+"""Time limit for a shared transaction, which can take thousands of round trips. Each keeps the pool's limit."""
+
 CLOSE_SECONDS = 0.5
 
 CONNECT_TIMEOUT = 10.0
@@ -274,15 +277,12 @@ class Database(StatementRunner):
     async def shared_transaction(self) -> AsyncIterator[Connection]:
         """Like `transaction`, but all of this task's uses of `connection` and `transaction` in the block join it."""
         with_longer_timeout = copy.copy(self)
-        with_longer_timeout._timeout = max(self._timeout, DEFAULT_TIMEOUT_SECONDS)
+        with_longer_timeout._timeout = max(self._timeout, SHARED_TRANSACTION_SECONDS)
         async with with_longer_timeout.transaction() as connection:
             shared = SharedTransaction(connection)
             with sharing(shared):
                 yield connection
-            # The block postponed these steps, so that all transactions take their locks in the same order.
-            for step in (*shared.version_steps, *shared.last_steps):
-                await step()
-            await connection.execute("select")  # This raises in an aborted transaction. A commit would only roll back.
+            await shared.finish()
         for step in shared.later_steps:  # The block postponed these until after the commit.
             await step()
 

@@ -119,7 +119,7 @@ async def check_endpoint(
             "set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor, new_filter
         )
         if new != old:  # Make the gateways reload the endpoint's routing rule.
-            await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
+            await bump_version(connection, "bump_rules", endpoint_id)
     if warning := _owner_warning(old, new, handled_sources(old, secret, vendors)):
         warn(f"{label} {warning}")
 

@@ -19,7 +19,7 @@ async def append_endpoint_event(
     connection: Connection, event_type: OperationalType, endpoint_id: UUID, **fields: object
 ) -> None:
     """Append an event about an endpoint, if any endpoint subscribes to it. `fields` are added to the payload."""
-    await run_last(lambda: on(connection).execute("append_endpoint_event", event_type, endpoint_id, json.dumps(fields)))
+    await run_last(connection, "append_endpoint_event", event_type, endpoint_id, json.dumps(fields))
 
 
 async def append_exhausted_events(
