@@ -1099,6 +1099,7 @@ class RedrivenShown(TypedDict):
 class ReceiptRedriven(TypedDict):
     receipt_id: str
     redriven: list[RedrivenShown]
+    warnings: NotRequired[list[str]]
 
 
 class DeliveryListed(TypedDict):
@@ -1135,6 +1136,7 @@ class DeadLettersCounted(TypedDict):
     next_cursor: str | None
     as_of: str
     maybe_outdated: NotRequired[int]
+    warnings: NotRequired[list[str]]
 
 
 class ErasureShown(TypedDict):

@@ -56,7 +56,8 @@ def blocked_note(endpoint: EndpointShown, resume: str) -> str | None:
     if endpoint["state"] == PAUSED:
         return f"{name} is paused. To continue its deliveries, use {resume}"
     if endpoint["state"] == DISABLED:
-        return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
+        skips = " and skips its deliveries" if endpoint.get("when_disabled") == "skip" else ""
+        return f"{name} is disabled ({endpoint['state_reason']}){skips}. Fix the cause, then use {resume}"
     limit = endpoint["closed_by"]  # The limit that blocks the endpoint until `opens_at`.
     if limit is None:
         return None

@@ -17,7 +17,7 @@ from tests.extras.console.harness import Page
 from tests.extras.portal.customer import BASE, HOSTILE, Customer, customer, new_session
 from tests.gateway.api.harness import JSON
 from tests.services.failures.disabling import disable
-from tests.services.resending.recoveries import finish
+from tests.services.resending.recoveries import finish, outage
 from tests.services.resending.replays import finish as finish_replay
 from tests.services.resending.replays import pending
 from tests.services.scheduling.waiting import replace as replace_event
@@ -352,15 +352,35 @@ async def test_manual_disabling_leads_to_the_replays_that_send_what_was_missed(h
     assert ('id="turned-off"' in markup, f"{path}/recover" in markup) == (True, False)
     assert "Disabled" in (await ada.open("GET", f"{BASE}/deliveries")).text
 
-    for action in ("resume", "recover"):
-        page = await ada.open("GET", (await ada.open("POST", f"{path}/{action}")).location)
-        links = [unescape(each) for each in re.findall(r'data-replay href="([^"]+)', page.markup)]
-        assert len(links) == 2
+    await ada.open("POST", f"{path}/resume")
+    page = await ada.open("GET", (await ada.open("POST", f"{path}/recover")).location)
+    links = [unescape(each) for each in re.findall(r'data-replay href="([^"]+)', page.markup)]
+    assert len(links) == 2
     for link in links:
         fields = dict(parse_qsl(link.partition("?")[2]))
         assert fields["since"] in (await ada.open("GET", link)).markup
         await ada.open("POST", f"{path}/replay", **fields)
         await finish_replay(harness)
+    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+
+
+@pytest.mark.parametrize(("cause", "actions"), [("failing", ["recover"]), ("manual", ["replay", "replay"])])
+async def test_buttons_after_a_resume_send_what_was_missed(harness, organization, cause, actions):
+    token = (await new_session(organization))["token"]
+    organization.act_in("ada")
+    endpoint, missed = await outage(harness, cause=cause)
+    ada = Customer(create_portal(harness.api.state.deps), token, {})
+    path = f"{BASE}/endpoints/{endpoint['id']}"
+    page = await ada.open("GET", (await ada.open("POST", f"{path}/resume")).location)
+    for action in actions:
+        assert f"{path}/{action}" in page.values("action")
+        first_offer = page.markup.partition("data-left-behind")[2].partition("</form>")[0]
+        fields = dict(re.findall(r'name="(\w+)" value="([^"]*)"', first_offer))
+        started = await ada.open("POST", f"{path}/{action}", **fields)
+        await finish_replay(harness)
+        await finish(harness, "/v1" + started.location.removeprefix(BASE))
+        page = await ada.open("GET", path)
+    assert "data-left-behind" not in page.markup
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
 
 

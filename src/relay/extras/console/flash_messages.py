@@ -17,6 +17,7 @@ FLASH_MESSAGES: Mapping[str, str] = {
     "moved": "Switched tenant.",
     "endpoint_made": "Endpoint created. It receives matching events from now on.",
     "endpoint_changed": "Endpoint updated. The change takes effect with the next delivery attempt.",
+    "endpoint_repaired": "Endpoint updated.",
     "endpoint_paused": "Endpoint paused. Its deliveries are on hold until you resume it.",
     "endpoint_still_disabled": "The endpoint is disabled, so nothing is sent to it. It remains disabled.",
     "endpoint_disabled": "Endpoint disabled. Nothing is sent to it until you resume it.",

@@ -86,6 +86,11 @@ class DeadLettersCounted(ResponseModel):
         exclude_if=lambda count: not count,
         description="Present if dead letters were held back because a `latest_only` endpoint may have a later event.",
     )
+    warnings: list[str] = Field(
+        default=[],
+        exclude_if=lambda warnings: not warnings,
+        description="Present if a disabled endpoint will skip them.",
+    )
 
 
 class DeadLetterShown(ResponseModel):

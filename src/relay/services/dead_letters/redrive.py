@@ -22,6 +22,7 @@ from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWa
 from relay.services.dead_letters.service import paginator_for, store_filter
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import Idempotent
+from relay.services.left_behind import warn_of_skipping
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryListed, ReceiptRedriven, ReceiptToRedrive, RedrivenShown
 from relay.services.receipts.views import list_delivery
@@ -77,7 +78,8 @@ async def redrive_receipt(
             )
             for delivery in redriven
         ]
-        return ReceiptRedriven(receipt_id=ids.write(ids.RECEIPT, receipt_id), redriven=shown)
+        warnings = warn_of_skipping(ctx, await redrive.skipping({delivery.endpoint_id for delivery in redriven}))
+        return ReceiptRedriven(receipt_id=ids.write(ids.RECEIPT, receipt_id), redriven=shown, warnings=warnings)
 
     async with known_consumer(ctx, target.consumer):
         return await _run_once(ctx, key, ReceiptRedriven, work)
@@ -167,6 +169,7 @@ async def _run_bulk(
             more=counted.more,
             maybe_outdated=counted.maybe_outdated,
             next_cursor=None if counted.next is None else paginator.write_cursor(counted.next),
+            warnings=warn_of_skipping(ctx, await redrive.skipping(counted.endpoints)),
             as_of=timestamps.write(await redrive.as_of()),
         )
 

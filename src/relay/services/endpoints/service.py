@@ -23,6 +23,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
+from relay.domain.delivery.left_behind import is_repair
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Endpoint, EndpointState, SignatureProfile
 from relay.domain.endpoints.default_channels import recovery_warnings
@@ -48,6 +49,7 @@ from relay.services.endpoints.source_links import handlers, routing_checks, vend
 from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.warnings import unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
+from relay.services.left_behind import warn_of_missed_events
 from relay.services.parsing import invalid_field, not_found
 from relay.services.storage_quota import kept_while_disabled
 from relay.store.db.errors import (
@@ -271,6 +273,8 @@ async def change_endpoint(
             routing_checks.endpoint_routing(before), changed.config.channels, has_default=has_default_channels
         )
         shown.value.warnings += unsigned_warnings(before.config, changed.config)
+        if is_repair(before.config, changed.config):
+            shown.value.warnings += await warn_of_missed_events(ctx, changed)
     return shown
 
 
@@ -363,8 +367,11 @@ async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[Endpoint
     if ctx.is_restricted:
         await ctx.use_storage(kept_while_disabled((await load_endpoint(ctx, endpoint_id)).config))
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
+    missed = await warn_of_missed_events(ctx, resumed) if resumed else []
     ctx.deps.wake()
-    return await _versioned(ctx, resumed)
+    shown = await _versioned(ctx, resumed)
+    shown.value.warnings += missed
+    return shown
 
 
 @command(Scope.ADMIN, Scope.SUPPORT, is_repair=True)

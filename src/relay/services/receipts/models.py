@@ -273,6 +273,11 @@ class ReceiptRedriven(ResponseModel):
 
     receipt_id: ReceiptText
     redriven: list[RedrivenShown]
+    warnings: list[str] = Field(
+        default=[],
+        exclude_if=lambda warnings: not warnings,
+        description="Present if a disabled endpoint will skip them.",
+    )
 
 
 class AckGiven(RequestModel):

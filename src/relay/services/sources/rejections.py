@@ -85,6 +85,12 @@ async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> R
     return RejectionPage(data=[*map(_show, listed)], next_cursor=cursor, total=total, not_kept=not_kept)
 
 
+@query()
+async def has_new_secret(ctx: Context, source_id: UUID) -> bool:
+    """Return whether the source's last rejection blames a secret that has since been replaced."""
+    return await ctx.deps.rejections.has_new_secret(ctx.tenant, source_id)
+
+
 @command(Scope.ADMIN, Scope.SUPPORT)
 async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, base_url: str) -> RejectionsRetried:
     """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up.

@@ -27,6 +27,7 @@ from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.endpoints.source_links.routing_checks import check_source, load_routing
 from relay.services.fields import PageQuery
+from relay.services.left_behind import warn_of_kept_requests
 from relay.services.parsing import invalid_field, not_found
 from relay.services.sources import forwarding, vendors
 from relay.services.sources.models import (
@@ -132,6 +133,7 @@ async def change_source(
             if change.secret is not None:
                 warnings += await forwarding.share_secret(ctx, source, overlap_seconds=0.0, old_cutoffs=cutoffs)
                 warnings += await _warn_of_new_signatures(ctx, source, old_vendor)
+                warnings += await warn_of_kept_requests(ctx, source)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
@@ -159,13 +161,15 @@ async def rotate_source(
             warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
             warnings += await _warn_of_new_signatures(ctx, source, old_vendor)
     shown = _shown(ctx, source, base_url)
-    return SourceRotated(
+    rotated = SourceRotated(
         id=shown.id,
         secret="" if secret is None else secret.expose(),
         ingest_url=shown.ingest_url,
         previous_secret_expires_at=shown.previous_secret_expires_at,
         warnings=warnings,
     )
+    rotated.warnings += await warn_of_kept_requests(ctx, source)
+    return rotated
 
 
 @command(on_full_disk=True)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import asdict, dataclass, field
+from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
@@ -32,6 +33,7 @@ class BulkResult:
     more: bool
     next: DeadLetterCursor | None = field(default=None, compare=False)
     maybe_outdated: int = 0
+    endpoints: frozenset[UUID] = field(default=frozenset(), compare=False)  # Those of the restarted deliveries.
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,11 +96,12 @@ class BulkActions:
         filtered_out_events = requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
         count = len(restarted) + routed_events + filtered_out_events
         await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
+        endpoints = frozenset(row["endpoint_id"] for row in restarted)
         if has_more:
             # Routing stopped at a limit, and the events that it left come before `picked.next`. Keep the old cursor.
             # The next call sees the same `maybe_outdated` dead letters again, so do not count them yet.
-            return BulkResult(count, more=True, next=after)
-        return BulkResult(count, picked.next is not None, picked.next, maybe_outdated)
+            return BulkResult(count, more=True, next=after, endpoints=endpoints)
+        return BulkResult(count, picked.next is not None, picked.next, maybe_outdated, endpoints)
 
     async def discard(
         self,

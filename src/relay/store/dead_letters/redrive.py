@@ -16,7 +16,7 @@ to the endpoints that have that `source` when it is sent, and never to others.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Literal
@@ -212,6 +212,11 @@ class RedriveTransaction:
         await request_probes(connection, tenant, {endpoint: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
         return True
+
+    async def skipping(self, endpoints: Collection[UUID]) -> dict[UUID, str]:
+        """Return the names of those endpoints that are disabled and skip their deliveries."""
+        rows = await self._requeuer.fetch("skipping_endpoints", list(endpoints)) if endpoints else []
+        return {row["id"]: row["name"] for row in rows}
 
     async def as_of(self) -> datetime:
         """Return a time just after this transaction began, for use as a filter's exclusive upper bound (`until`)."""

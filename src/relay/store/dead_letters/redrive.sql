@@ -31,6 +31,13 @@ order by d.id;
 -- index: endpoints_pkey or endpoints_every_name
 select may_receive(e.id, $3::uuid) from endpoints e where e.tenant = $1 and e.id = $2;
 
+-- name: skipping_endpoints
+-- parameters: tenant, endpoints uuid[]
+-- index: endpoints_pkey
+select e.id, e.name from unnest($2::uuid[]) as w (id)
+cross join lateral (select * from endpoints e0 where e0.id = w.id offset 0) e
+where e.tenant = $1 and e.status = 'disabled' and e.when_disabled = 'skip' order by e.id;
+
 -- name: lock_delivery
 -- parameters: tenant, delivery
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey

@@ -62,6 +62,7 @@ order by id limit $4;
 -- parameters: recovery, tenants text[], endpoint or null, since
 -- index: deliveries_dead_endpoint, deliveries_pending
 -- Add a task for each endpoint that is stopped or blocked, or has skipped events, dead letters or scheduled retries.
+-- For a named endpoint, an overdue retry counts too, because it would keep its old script.
 with added as (
     insert into recovery_tasks (recovery_id, tenant, endpoint_id)
     select $1, t.id, e.id from unnest($2::text[]) as t (id)
@@ -74,7 +75,8 @@ with added as (
                  and d.status = 'dead' and d.discarded_at is null
                order by d.endpoint_id, d.dead_at limit 1)
            or (select true from deliveries d
-               where d.endpoint_id = e.id and d.status = 'pending' and d.due_at > now() and d.due_at < parked_at()
+               where d.endpoint_id = e.id and d.status = 'pending' and d.due_at < parked_at()
+                 and d.due_at > case when $3 is null then now() else '-infinity' end
                order by d.due_at limit 1))
     returning 1
 )

@@ -180,8 +180,8 @@ class TaskStep:
         page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
         # An event needs a new delivery if the endpoint subscribed to it when it was skipped, and still does.
         # Each of these two searches may stop early, and returns how many rows of the page it examined.
-        skipped, examined = await sender.match_skipped(page, _is_replayable)
-        subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
+        skipped, examined = await sender.match_skipped(page, is_replayable)
+        subscribed, counts.examined = await sender.match(page[:examined], is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
         existing_deliveries = [row["id"] for row in locked if row["id"]]
         without_delivery = {row["receipt_id"] for row in locked if not row["id"]}
@@ -216,5 +216,5 @@ class TaskStep:
         await on(self._connection).execute("advance_recovery_task", self._task["id"], phase, wait_seconds)
 
 
-def _is_replayable(event_type: str) -> bool:
+def is_replayable(event_type: str) -> bool:
     return event_type != TEST_EVENT_TYPE

@@ -157,6 +157,14 @@ class RejectionStore:
             total: int = await on(connection).fetch_value("count_rejections", *scope)
         return [RejectionRow(RejectionPosition(at, row_id), cause, size) for row_id, at, cause, size in rows], total
 
+    async def count_mismatches(self, source: SourceRow) -> tuple[int, datetime | None]:
+        """Return how many kept requests another secret could verify, and when the first arrived."""
+        (row,) = await self._database.fetch("count_mismatches", source.tenant, source.id)
+        return row["count"], row["since"]
+
+    async def has_new_secret(self, tenant: str, source_id: UUID) -> bool:
+        return bool(await self._database.fetch_value("has_new_secret", tenant, source_id))
+
     async def audit_retry(self, source: SourceRow, author: AuditActor) -> None:
         async with self._database.transaction() as connection:
             total = await on(connection).fetch_value("count_rejections", source.tenant, source.id, MAX_DAYS)

@@ -53,6 +53,24 @@ order by r.received_at, r.id limit $6;
 select count(*) from rejections r
 where r.source_id = $2 and r.tenant = $1 and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3));
 
+-- name: count_mismatches
+-- parameters: tenant, source id
+-- index: sources_pkey or sources_page
+select count(*) as count, min(u.received_at) as since from sources s cross join lateral unrecovered_requests(s) u
+where s.tenant = $1 and s.id = $2
+  and u.cause in ('secret_missing', 'secret_unreadable', 'signature_mismatch', 'url_signature_mismatch');
+
+-- name: has_new_secret
+-- parameters: tenant, source id
+-- index: sources_pkey or sources_page, secrets_pkey, rejections_of_source
+-- A retry counts against the new secret only if one of the last rejected requests failed it.
+select s.last_rejection ->> 'cause' in ('secret_unreadable', 'signature_mismatch', 'url_signature_mismatch')
+       and (select k.created_at from secrets k where k.id = s.secret_id) > greatest(l.at, (
+           select max(r.retried_at) from rejections r
+           where r.source_id = s.id and coalesce(r.repeated_at, r.received_at) > l.at - interval '1 minute'))
+from sources s cross join lateral (select (s.last_rejection ->> 'at')::timestamptz as at) l
+where s.tenant = $1 and s.id = $2;
+
 -- name: take_rejection
 -- parameters: tenant, source id, days double precision, after time, after id
 -- index: rejections_of_source or rejections_of_tenant, secrets_pkey

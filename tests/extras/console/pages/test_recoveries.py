@@ -84,3 +84,25 @@ async def test_form_names_its_endpoint_by_the_description(harness, browser):
     endpoint = await harness.relay.create(name="ledger", description="Billing")
     for reference in ("ledger", endpoint["id"]):
         assert "Billing" in (await browser.get(f"{PATH}?endpoint={reference}")).text
+
+
+async def test_button_after_a_resume_recovers_the_endpoint(harness):
+    endpoint, missed = await outage(harness.relay)
+    browser, path = harness.browser(), f"/console/endpoints/{endpoint['id']}"
+    await browser.get(f"{path}/resume")
+    page = await browser.get((await browser.post(f"{path}/resume")).location)
+    await browser.post(PATH, page.form("since"))
+    while await step(harness.relay):
+        pass
+    assert await harness.relay.count("deliveries where status = 'pending'") == len(missed)
+
+
+async def test_button_after_a_corrected_filter_sends_the_missed_event(harness):
+    endpoint = await harness.relay.create(filter={"type": "invoice.payd"})
+    browser, path = harness.browser(), f"/console/endpoints/{endpoint['id']}"
+    await browser.get(f"{path}/filter")
+    await harness.relay.post_event()
+    saved = await browser.post(f"{path}/filter", {"filter": '{"type": "invoice.paid"}', "save": "yes"})
+    await browser.post(f"{path}/replays", (await browser.get(saved.location)).form("since"))
+    await finish(harness.relay)
+    assert await harness.relay.count("deliveries") == 1

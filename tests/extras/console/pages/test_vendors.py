@@ -198,6 +198,24 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
     assert "kept" not in (await browser.get(path)).values("data-fact")
 
 
+async def test_new_secret_is_blamed_only_after_it_has_failed(harness, browser):
+    path = await create(browser, "github", secret="wrong")
+    (row,) = await harness.relay.sql("select url_token from sources where provider is not null")
+    request = signed_request("github", f"/in/{row[0]}", secret="right")
+    await call(harness.relay.app, "POST", request.url, headers=request.headers.items(), body=request.body)
+    await harness.relay.sql(
+        "update sources set last_rejection ="
+        " jsonb_build_object('at', now(), 'cause', 'signature_mismatch', 'detail', 'No match.')"
+    )
+    for secret, is_blamed in (("another", True), ("right", False)):
+        assert "rejecting" in (await browser.get(path)).values("data-status")
+        saved = await browser.get((await browser.post(f"{path}/secret", {"secret": secret})).location)
+        assert "new-secret" in saved.values("data-fact")
+        assert "rejecting" not in (await browser.get(SOURCES)).values("data-status")
+        retried = await browser.post(f"{path}/rejections/retry")
+        assert ("rejecting" in retried.values("data-status")) == is_blamed
+
+
 async def test_a_source_lists_only_its_own_events(harness, browser):
     path = await create(browser, "github", secret="right")
     (row,) = await harness.relay.sql("select url_token from sources where provider is not null")

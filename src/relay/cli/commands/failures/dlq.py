@@ -301,6 +301,7 @@ def _change_in_batches(
     """Re-drive or discard dead letters in batches, each with its own idempotency key. Return the number processed."""
     changed = 0
     idle_calls = 0  # Consecutive calls that made no progress.
+    warnings: dict[str, None] = {}
     more = counted.known > 0
     cursor: dict[str, str] = {}
     progress_total = None if counted.more else counted.known
@@ -320,6 +321,7 @@ def _change_in_batches(
                     )
                     raise CommandFailed(message) from error
                 changed += response["count"]
+                warnings |= dict.fromkeys(response.get("warnings", ()))
                 more = response["more"]
                 next_cursor = response.get("next_cursor")
                 # A call that changed nothing but advanced the cursor scanned non-matching dead letters, so it is not
@@ -330,6 +332,7 @@ def _change_in_batches(
                 progress.update(changed)
             if changed < goal:  # Nothing is left, or the calls made no progress.
                 break
+    streams.warn(*warnings)
     return changed
 
 

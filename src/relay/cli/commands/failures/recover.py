@@ -120,6 +120,5 @@ def _show(recovery: RecoveryShown, streams: Streams) -> None:
         streams.note(
             f"Endpoints left alone because a user or their receiver stopped them: {endpoints['left_alone']:,}. "
             f"They are paused or disabled in `{suggest('endpoints', 'list')}` (--tenant '*' includes customers). "
-            "After you resume one, recover again. If a user disabled it, also run "
-            "`relay events resend --status missing`."
+            "When you resume one, Relay prints the command that sends its events."
         )

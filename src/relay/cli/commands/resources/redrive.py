@@ -92,6 +92,7 @@ def _retry_event(relay: ApiClient, streams: Streams, receipt_id: str, consumer: 
     response: ReceiptRedriven = post_idempotent(relay, f"{path}/redrive", body)
     streams.mark_done(f"{len(response['redriven'])} deliveries were {verb}")
     _print_redriven(response, streams, verb)
+    streams.warn(*response.get("warnings", ()))
     with best_effort(streams):
         _print_notes(relay, relay.call("GET", path), response, consumer, streams)
 

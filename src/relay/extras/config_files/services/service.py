@@ -12,6 +12,7 @@ from dataclasses import replace
 import msgspec
 
 from relay.domain.auth.tenants import TenantConfig
+from relay.domain.delivery.left_behind import is_repair
 from relay.extras.config_files.services.catalog import (
     check_examples,
     load_catalog,
@@ -32,8 +33,11 @@ from relay.extras.config_files.services.writing import write_plan
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import find_tenant
 from relay.services.endpoints.source_links.routing_checks import load_routing
+from relay.services.left_behind import warn_of_missed_events
 from relay.store.auth.tenants import TenantRow
 from relay.web.problems import ErrorCode, invalid, reject
+
+_REPAIR_CHECK_SECONDS = 5.0
 
 
 @query()
@@ -63,6 +67,7 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, p
     impact = await preview_plan(ctx.client, plan) if preview or request.dry_run else None
     if not request.dry_run:
         await write_plan(ctx.client, plan)
+        await _warn_of_repairs(ctx, plan)
     return ConfigApplied(
         tenant=ctx.tenant,
         dry_run=request.dry_run,
@@ -71,6 +76,21 @@ async def apply_config(ctx: Context, request: ConfigToApply, base_url: str, *, p
         warnings=plan.warnings,
         impact=impact,
     )
+
+
+async def _warn_of_repairs(ctx: Context, plan: Plan) -> None:
+    """Warn of the events that the changed endpoints have missed, for as many endpoints as the time allows."""
+    repaired = []
+    for proposed in plan.proposal.endpoints:
+        if proposed.before and proposed.after and is_repair(proposed.before.config, proposed.after):
+            repaired.append(replace(proposed.before, config=proposed.after))
+    deadline = ctx.deps.runtime.monotonic() + _REPAIR_CHECK_SECONDS
+    for checked, endpoint in enumerate(repaired):
+        if ctx.deps.runtime.monotonic() >= deadline:
+            unchecked = ", ".join(other.config.name for other in repaired[checked:])
+            plan.warnings.append(f"Relay had no time to check these endpoints for missed events: {unchecked}.")
+            return
+        plan.warnings += [f"{endpoint.config.name}: {text}" for text in await warn_of_missed_events(ctx, endpoint)]
 
 
 async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:

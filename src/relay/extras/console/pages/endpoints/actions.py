@@ -17,6 +17,7 @@ from starlette.routing import Route
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.extras.console.catalog import current_types
+from relay.extras.console.flash_messages import with_flash
 from relay.extras.console.impact import ImpactView, load_impact, saved_page
 from relay.extras.console.lists import form_errors
 from relay.extras.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_title, endpoint_url
@@ -41,6 +42,7 @@ from relay.services.endpoints.service import (
 )
 from relay.services.endpoints.source_links.routing_checks import endpoint_removal_warnings
 from relay.services.ingest import send_test_event
+from relay.services.left_behind import without_repair_warnings
 from relay.services.parsing import parse_body, parse_id
 from relay.services.preview.service import preview_removal
 from relay.services.receipts.service import get_receipt
@@ -96,9 +98,12 @@ async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactV
     it has `harm`: a harmful effect on recent events.
     """
     back = current_endpoint_url(visit)
-    if harm or (changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings):
-        return saved_page(visit, "Endpoint updated", back, harm, changed.warnings)
-    return visit.redirect_with_flash(back, "endpoint_changed")
+    warnings = without_repair_warnings(changed.warnings)
+    has_offers = warnings != changed.warnings
+    flash = "endpoint_repaired" if has_offers else "endpoint_changed"
+    if harm or (warnings and warnings != (await current_endpoint(visit)).value.warnings):
+        return saved_page(visit, "Endpoint updated", with_flash(back, flash) if has_offers else back, harm, warnings)
+    return visit.redirect_with_flash(back, flash)
 
 
 async def show_pause(visit: PageVisit) -> Response:

@@ -13,12 +13,14 @@ from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.options import SECTIONS
 from relay.extras.console.catalog import find_source
 from relay.extras.console.charts import RANGE, load_charts
+from relay.extras.console.flash_messages import FLASH_PARAMETER
 from relay.extras.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
 from relay.extras.console.pages.endpoints import settings, view
 from relay.extras.console.pages.endpoints.view import PATH
 from relay.extras.console.pages.events.rows import LIMITS, EventRow
 from relay.extras.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.extras.ui import wording
+from relay.extras.ui.left_behind import load_offers
 from relay.extras.ui.previews import PREVIEW_BYTES, previews
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
@@ -39,6 +41,7 @@ FAILING = "failing"
 PAGE_SIZE = 25
 RECENT_EVENTS = 10
 
+_AFTER_REPAIR = ("endpoint_repaired", "endpoint_resumed", "transformation_saved", "transformation_removed")
 _STATES = {"": "All", FAILING: "Failing", "paused": "Paused", "disabled": "Disabled"}
 
 
@@ -105,6 +108,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         has_vendors_secret=has_vendors_secret(endpoint),
         may_transform=await may_transform(visit.client, endpoint_id),
         address=mask_endpoint_url(endpoint.url),
+        offers=await load_offers(visit.client, endpoint, was_repaired=visit.query(FLASH_PARAMETER) in _AFTER_REPAIR),
         why=view.blocked_reason(endpoint),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
         is_recoverable=endpoint.state == "disabled" and not await _is_disabled_by_user(visit),

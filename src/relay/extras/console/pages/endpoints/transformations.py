@@ -6,6 +6,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.domain import ids
+from relay.extras.console.flash_messages import with_flash
 from relay.extras.console.impact import impact_to_confirm, saved_page
 from relay.extras.console.pages.endpoints.actions import current_endpoint_url
 from relay.extras.console.pages.endpoints.impact import preview_script
@@ -29,7 +30,7 @@ async def submit(visit: PageVisit) -> Response:
     if isinstance(result, Editor):
         return _page(visit, result)
     if harm:
-        return saved_page(visit, "Transformation saved", current_endpoint_url(visit), harm)
+        return saved_page(visit, "Transformation saved", with_flash(current_endpoint_url(visit), result), harm)
     return visit.redirect_with_flash(current_endpoint_url(visit), result)
 
 

@@ -35,6 +35,7 @@ from relay.extras.console.pages.vendors.routes import NEW, SOURCES, current_vend
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui.snippets import has_vendors_secret
 from relay.services.endpoints.source_links.fan_out import list_handlers
+from relay.services.left_behind import without_repair_warnings
 from relay.services.parsing import not_found, parse_body
 from relay.services.sources import sources
 from relay.services.sources.forwarding import suggest_name, unused_name
@@ -200,7 +201,7 @@ def _setup_url(source: SourceShown) -> str:
 async def _continue_setup(visit: PageVisit, saved: SourceShown) -> Response:
     """Return to the steps, unless the change has warnings that the source's page would not show."""
     source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, saved.id), base_url(visit.request.scope))
-    if warnings := [warning for warning in saved.warnings if warning not in source.warnings]:
+    if warnings := [warning for warning in without_repair_warnings(saved.warnings) if warning not in source.warnings]:
         return visit.page("saved.html", title="Source saved", warnings=warnings, back=_setup_url(source))
     return RedirectResponse(_setup_url(saved), 303)
 

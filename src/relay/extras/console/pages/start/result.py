@@ -23,7 +23,7 @@ from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
 from relay.services.sources.models import SourceShown
-from relay.services.sources.rejections import list_rejections
+from relay.services.sources.rejections import has_new_secret, list_rejections
 from relay.services.sources.vendor_models import SourceLastRejection
 from relay.web.auth.caller import require_scope
 
@@ -64,8 +64,10 @@ async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | 
     if source is not None:
         has_vendor_secret = PROVIDERS[source.provider or ""].needs_secret
         rejection = source.last_rejection if source_status(source.model_dump()) is Status.REJECTING else None
+        source_id = ids.parse(ids.SOURCE, source.id)
+        if rejection and await has_new_secret(visit.client, source_id):
+            rejection = None
         if source.last_event is None:
-            source_id = ids.parse(ids.SOURCE, source.id)
             unverified = (await list_rejections(visit.client, source_id, parse_body(PageQuery, _LIMIT_ONE))).total
     # Hide a rejection that a newer event has superseded. The source's record of its last event lags by a few seconds.
     if rejection and delivery and not unverified:

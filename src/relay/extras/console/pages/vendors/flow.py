@@ -9,6 +9,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from relay.domain import ids
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.setup import Status, source_status
 from relay.extras.console.pages.endpoints.view import short_address
@@ -18,6 +19,7 @@ from relay.services.endpoints.health import summarize_endpoints
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.source_links.fan_out import FanOut, read_fan_outs, routing_of_source
 from relay.services.sources.models import SourceShown
+from relay.services.sources.rejections import has_new_secret
 
 _UNREACHABLE = wording.Status("Matches nothing", "warn")
 _WARNED = wording.Status("Has warnings", "warn")
@@ -49,6 +51,8 @@ class FlowView:
     rows: list[FlowRow]
     color: int
     """One of the colors in flow.css. The sources on a page take them in turn, oldest first."""
+    has_new_secret: bool
+    """Whether the secret that caused the last rejection has been replaced."""
 
     @property
     def monogram(self) -> str:
@@ -83,12 +87,21 @@ async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit:
     for source, flow in zip(sources, flows, strict=True):
         provider = PROVIDERS.get(source.provider or "")
         status = source_status(source.model_dump(), now, is_unreceived=flow.is_unreceived) if provider else None
+        is_corrected = status is Status.REJECTING and await has_new_secret(
+            visit.client, ids.parse(ids.SOURCE, source.id)
+        )
+        if is_corrected:
+            status = source_status(
+                source.model_dump() | {"last_rejection": None}, now, is_unreceived=flow.is_unreceived
+            )
         rows = []
         for endpoint in flow.endpoints:
             backlog = backlogs.get(endpoint.id)
             if backlog is not None:  # An endpoint that was just deleted has no backlog.
                 rows.append(_row(endpoint, source, flow, backlog.pending, backlog.dead))
-        views.append(FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLOR_COUNT))
+        views.append(
+            FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLOR_COUNT, is_corrected)
+        )
     return sorted(views, key=_urgency)
 
 

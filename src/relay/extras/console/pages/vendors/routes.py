@@ -30,6 +30,7 @@ from relay.extras.ui import wording
 from relay.services.endpoints.source_links.fan_out import list_sent_types
 from relay.services.endpoints.source_links.routing_checks import source_removal_warnings
 from relay.services.fields import PageQuery
+from relay.services.left_behind import without_repair_warnings
 from relay.services.parsing import not_found, parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.sources import rejections, sources
@@ -133,7 +134,7 @@ async def set_secret(visit: PageVisit) -> Response:
             warnings = (await sources.rotate_source(visit.client, source_id, rotation, base, seen)).warnings
     except ProblemError as error:
         return await show_source(visit, form_errors(error, ("secret",)))
-    return _confirm_change(visit, source, warnings)
+    return _confirm_change(visit, source, without_repair_warnings(warnings))
 
 
 async def change_options(visit: PageVisit) -> Response:

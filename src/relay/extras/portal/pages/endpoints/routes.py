@@ -16,6 +16,7 @@ from relay.extras.portal.requests import PAGE_SIZE, Visit, page
 from relay.extras.portal.services.channels import recent_channels
 from relay.extras.portal.services.outage import is_outage
 from relay.extras.ui import credential_fields
+from relay.extras.ui.left_behind import load_offers
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.wording import overlap_end
 from relay.services.endpoints import service
@@ -34,6 +35,7 @@ from relay.transports.registry import DRIVERS
 from relay.wording.examples import OTHER_VERSION
 
 _RECENT_LIMIT = 10
+_AFTER_REPAIR = ("saved", "resumed", "transformation_saved", "transformation_removed")
 _AFTER_NEW_CHANNELS = ("added", "added_with_key", "destination_added", "channels_saved")
 """The values of `?notice=` that follow a form with channels. The page then warns about channels that look wrong."""
 
@@ -81,7 +83,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         health=await get_endpoint_health(visit.client, endpoint_id),
         is_outage=endpoint.health == "failing" and await is_outage(visit.client, [endpoint]),
         manual=await get_manual_disabling(visit.client, endpoint_id),  # Whether a user, not Relay, disabled it.
-        was_resumed=notice == "resumed",
+        offers=await load_offers(visit.client, endpoint, was_repaired=notice in _AFTER_REPAIR),
         recoveries=await recent_recoveries(visit.client),
         running=[replay for replay in replays.data if replay.status == "running"],
         # The (value, label) choices of a sample for the test event.

@@ -1,0 +1,113 @@
+"""Warn of the events that a repair left behind, with the commands that send them.
+
+`relay.domain.delivery.left_behind` has the rule. The repair is already saved, so a failed search is only a warning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.left_behind import LeftBehind, Remedy, Resend, plan_resends
+from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
+from relay.domain.plurals import count_of
+from relay.services.context import Context, query
+from relay.services.preview.sampling import rule_of
+from relay.store.db.errors import StoreUnavailable
+from relay.store.recoveries.left_behind import search_left_behind
+from relay.store.sources.source_rows import SourceRow
+from relay.web import timestamps
+from relay.wording.commands import Name, command_line
+from relay.wording.customers import tenant_option
+from relay.wording.left_behind import OVERTAKEN, describe_omission, describe_resend
+
+_COMMANDS = {
+    Remedy.RECOVER: ("recover",),
+    Remedy.MISSING: ("events", "resend", "--status", "missing"),
+    Remedy.DEAD: ("events", "resend", "--state", "dead", "--reason", "endpoint_disabled"),
+}
+_UNCHECKED = "The change was saved, but the database was too busy to check for missed events."
+
+
+class RepairWarning(str):
+    """A warning that a page replaces with its own notice and button. Append it: a model's validation drops the type."""
+
+    __slots__ = ()
+
+
+def without_repair_warnings(warnings: Iterable[str]) -> list[str]:
+    return [warning for warning in warnings if not isinstance(warning, RepairWarning)]
+
+
+@query(portal=True)
+async def get_left_behind(ctx: Context, endpoint_id: UUID) -> LeftBehind | None:
+    endpoint = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    return None if endpoint is None else await _find(ctx, endpoint)
+
+
+async def _find(ctx: Context, endpoint: Endpoint) -> LeftBehind:
+    rule = rule_of(endpoint.tenant, endpoint.id, endpoint.config)
+    history, found = await search_left_behind(ctx.deps.database, endpoint, rule, ctx.deps.runtime.entropy)
+    return plan_resends(history, found, is_active=endpoint.state is EndpointState.ACTIVE)
+
+
+async def warn_of_missed_events(ctx: Context, endpoint: Endpoint) -> list[str]:
+    if ctx.client.is_apply_step:  # `relay apply` checks after it has released its locks.
+        return []
+    try:
+        left = await _find(ctx, endpoint)
+    except StoreUnavailable:
+        return [_UNCHECKED]
+    reference = ids.write(ids.ENDPOINT, endpoint.id)  # An organization and its customers can use the same name.
+    if left.needs_resume:
+        resume = _command(ctx, "endpoints", "resume", reference)
+        stopped = f"The endpoint has undelivered events, but is still {endpoint.state}."
+        return [RepairWarning(f"{stopped} Run {resume}, which names the next step.")]
+    warnings = []
+    for resend in left.resends:
+        command = _command(ctx, *_COMMANDS[resend.remedy], "--endpoint", reference, *_period(resend))
+        pronoun = "it" if resend.count == 1 and left.is_complete else "them"
+        warnings.append(f"{describe_resend(resend, left.is_complete)} To send {pronoun}, run {command}.")
+    if warnings and endpoint.config.ordering is not Ordering.NONE and endpoint.state is EndpointState.ACTIVE:
+        warnings[-1] += f" {OVERTAKEN}"
+    if left.omitted_until:
+        warnings.append(describe_omission(timestamps.write(left.omitted_until)))
+    return [RepairWarning(warning) for warning in warnings]
+
+
+async def warn_of_kept_requests(ctx: Context, source: SourceRow) -> list[str]:
+    """Warn that a source's new secret does not apply to the requests that it has already rejected."""
+    try:
+        count, since = await ctx.deps.rejections.count_mismatches(source)
+    except StoreUnavailable:
+        if ctx.client.is_apply_step:  # Its transaction has not committed.
+            raise
+        return [_UNCHECKED]
+    if since is None:
+        return []
+    command = _command(ctx, "sources", "rejections", Name(source.name), "--retry")
+    kept = f"{source.name} has kept {count_of(count, 'rejected request')} since {timestamps.write(since)}."
+    return [RepairWarning(f"{kept} To retry with the new secret, run {command}.")]
+
+
+def warn_of_skipping(ctx: Context, endpoints: Mapping[UUID, str]) -> list[str]:
+    """Warn that a resend to these endpoints, given with their names, cannot arrive."""
+    warnings = []
+    for endpoint_id, name in endpoints.items():
+        resume = _command(ctx, "endpoints", "resume", ids.write(ids.ENDPOINT, endpoint_id))
+        warnings.append(
+            f"{name} is disabled and skips its deliveries, so they become dead letters again. "
+            f"Run {resume}, which names the next step."
+        )
+    return warnings
+
+
+def _period(resend: Resend) -> list[str]:
+    until = ["--until", timestamps.write(resend.until)] if resend.until else []
+    return ["--since", timestamps.write(resend.since), *until]
+
+
+def _command(ctx: Context, *arguments: str) -> str:
+    names_tenant = ctx.selected_tenant is not None
+    return f"`{command_line(*arguments, options=tenant_option(ctx.tenant) if names_tenant else '')}`"

@@ -1,0 +1,68 @@
+-- Find the events that a repair left behind. Every scan has a limit.
+
+-- name: read_repair_history
+-- parameters: tenant, endpoint, subject, created at, recent interval, max audit entries
+-- index: audit_page, disabled_periods_pkey
+-- Return the fields of relay.domain.delivery.left_behind.History. Beyond the limit, assume a discard and a new channel.
+with scanned as materialized (
+    select a.at, a.action, a.subject = $3 as is_own, case when a.subject = $3 then a.changes end as changes from audit a
+    where a.tenant = $1 and a.at >= $4::timestamptz order by a.at desc, a.id desc limit $6::bigint
+), logged as (
+    select case when count(*) = $6 then min(s.at) end as unread_until,
+           max(s.at) filter (where s.action = 'dead_letters.discard') as discarded_at,
+           max(s.at) filter (where s.is_own and s.action = 'endpoint.pause') as paused_at,
+           max(s.at) filter (where s.is_own and s.action = 'endpoint.resume' and s.at < now() - $5::interval) as resumed_at
+    from scanned s
+), changed as (
+    select max(s.at) filter (where c.field = 'event_types' and not (c.old @> c.new or c.old @> '["*"]')
+                                or c.field in ('filter', 'source') and c.old is not null) as widened_at,
+           max(s.at) filter (where c.field = 'channels' and c.old <> '[]'
+                               and (c.new = '[]' or not c.old @> c.new)) as channel_added_at
+    from scanned s cross join lateral jsonb_to_recordset(s.changes) as c (field text, old jsonb, new jsonb)
+), recent as (
+    select min(p.disabled_at) as disabled_at, bool_or(p.skips and p.cause <> 'manual') as has_outage,
+           min(p.disabled_at) filter (where p.skips and (p.cause = 'manual' or p.is_confirmed)) as turned_off_at,
+           bool_or(p.enabled_at is null and p.cause <> 'manual' and not p.is_confirmed) as is_disabled_by_relay
+    from disabled_periods p where p.endpoint_id = $2 and coalesce(p.enabled_at >= now() - $5, true)
+)
+-- An event gets its ID before it is routed, so a skipped one can be a little older than its period.
+select (select min(p.disabled_at) - interval '1 minute' from periods_to_recover($2, '-infinity') p) as outage_since,
+       r.has_outage is true as has_recent_outage, w.is_widened, r.is_disabled_by_relay is true as is_disabled_by_relay,
+       case when w.is_widened then $4
+            when r.turned_off_at is not null then greatest($4, r.turned_off_at - interval '1 minute') end as missing_since,
+       greatest(c.channel_added_at, l.unread_until) as channel_added_at,
+       greatest(l.discarded_at, l.unread_until) as discarded_at, has_default_channels($1) as has_versions
+from logged l, changed c, recent r, lateral (
+    -- A change during a recent stop is recent too, because nothing could be sent then.
+    select (c.widened_at >= least(now() - $5, r.disabled_at,
+                                  case when l.paused_at > coalesce(l.resumed_at, '-infinity') then l.paused_at end))
+        is true as is_widened
+) w;
+
+-- name: oldest_failures
+-- parameters: endpoint, limit
+-- index: deliveries_dead_endpoint, deliveries_to_unscheduled
+(select d.receipt_id, d.dead_at, true as has_failed, d.dead_reason = 'endpoint_disabled' as was_disabled
+ from deliveries d
+ where (d.endpoint_id, d.dead_at) >= ($1::uuid, '-infinity') and d.endpoint_id <= $1
+   and d.status = 'dead' and d.discarded_at is null
+ order by d.endpoint_id, d.dead_at limit $2)
+union all
+(select d.receipt_id, null, d.attempts > 0, false from deliveries_to($1, 'pending') d
+ order by d.endpoint_id, d.id limit $2);
+
+-- name: newest_receipts_since
+-- parameters: tenant, first receipt, limit
+-- index: receipts_page
+select r.id, r.type from receipts r
+where (r.tenant, r.id) >= ($1::text, $2::uuid) and r.tenant <= $1 order by r.tenant desc, r.id desc limit $3;
+
+-- name: describe_missed
+-- parameters: endpoint, receipts uuid[]
+-- index: receipts_pkey
+-- An unrouted event that expired was not discarded by a user, but a recovery leaves it out too.
+select r.id, (r.expected = 0 and r.discarded > 0 and r.outcome <> 'expired') is true as is_discarded,
+       r.rules_version <@ any (array(select p.rules_versions from periods_to_recover($1, '-infinity') p))
+           and not (r.expected = 0 and r.discarded > 0) as is_in_outage
+from unnest($2::uuid[]) as w (id)
+cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r;

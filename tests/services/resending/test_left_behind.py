@@ -1,0 +1,182 @@
+"""Repair an endpoint or a source with the CLI, run only the commands that it prints, and check what arrives."""
+
+import asyncio
+import json
+import re
+import shlex
+from urllib.parse import urlsplit
+
+import pytest
+
+from relay.store.recoveries.left_behind import MAX_EVENTS
+from tests.cli.conftest import Shell
+from tests.services.ordering.ordered_events import drain
+from tests.services.resending.recoveries import ordered_outage, outage, step
+from tests.services.resending.replays import finish, pending
+from tests.support.asgi import call, served
+from tests.support.failing import exhaust, fail, succeed, sweep
+from tests.support.vendor_requests import signed_request
+
+NEW_URL = "https://new.example.com/hooks"
+
+
+class Operator:
+    def __init__(self, harness, shell):
+        self.harness = harness
+        self.shell = shell
+
+    async def run(self, line):
+        """Run a command, and return the commands in its warnings."""
+        done = await asyncio.to_thread(self.shell.run, *shlex.split(line))
+        assert done.returncode == 0, done.stderr
+        return re.findall(r"Warning: .*`relay ([^`]+)`", done.stderr.decode())
+
+    async def follow(self, line):
+        """Run a command, then those that it prints, and so on. Return the first word of each printed one."""
+        followed = []
+        for command in await self.run(line):
+            is_job = command.startswith("recover") or "--status" in command
+            followed += [command.split()[0], *await self.follow(f"{command} --no-wait" if is_job else command)]
+            while await step(self.harness):
+                pass
+            await finish(self.harness)
+        return followed
+
+
+@pytest.fixture
+async def operator(harness, organization):
+    organization.act_in("ada")
+    async with served(harness.app) as (host, port):
+        yield Operator(harness, Shell(RELAY_URL=f"http://{host}:{port}", RELAY_API_KEY=organization.secret))
+
+
+def receipts(events):
+    return {event["receipt_id"] for event in events}
+
+
+async def post_alone(harness, *arguments, **headers):
+    """Post an event that shares its millisecond with no earlier change or event."""
+    await harness.sql("select pg_sleep(0.002)")
+    return await harness.post_event(*arguments, **headers)
+
+
+@pytest.mark.parametrize(
+    ("cause", "repair", "expected"),
+    [
+        ("failing", "resume", ["recover"]),
+        ("gone", f"update --url {NEW_URL}", ["recover"]),
+        ("manual", "resume", ["events", "events"]),
+        ("manual", f"update --url {NEW_URL}", ["endpoints", "events", "events"]),
+    ],
+)
+async def test_disabled_endpoint_gets_what_it_missed(harness, operator, cause, repair, expected):
+    await harness.post_event()
+    endpoint, missed = await outage(harness, 3, cause, name="shop")
+    assert await operator.follow(f"endpoints {repair} shop --tenant ada") == expected
+    assert (await pending(harness, endpoint)).keys() == receipts(missed)
+    assert await operator.run("endpoints resume shop --tenant ada") == []
+
+
+async def test_ordered_endpoint_keeps_its_order(harness, operator):
+    endpoint, missed = await ordered_outage(harness)
+    await operator.run(f"endpoints update {endpoint['id']} --url {NEW_URL}")
+    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover"]
+    assert await drain(harness) == [event["event_id"] for event in missed]
+
+
+async def test_bulk_update_restarts_only_the_undelivered_events(harness, operator):
+    await harness.create(event_types=["invoice.paid"])
+    for outcome in (succeed, exhaust, fail):
+        last = await harness.post_event()
+        await outcome(harness)
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    assert await operator.follow("endpoints update --all --event-type 'invoice.*' --yes") == ["recover"]
+    (restarted,) = await harness.sql("select id from deliveries where generation = 1")
+    assert str(restarted["id"]) == last["deliveries"][0]["id"]
+
+
+async def test_applied_script_restarts_a_retry(harness, organization, operator, tmp_path):
+    organization.act_in()
+    await harness.create(name="shop")
+    await harness.post_event()
+    await fail(harness)
+    entry = {"url": NEW_URL, "transformation": {"code": "function handler(webhook) { return webhook; }"}}
+    file = tmp_path / "relay.json"
+    file.write_text(json.dumps({"endpoints": {"shop": entry}}))
+    assert await operator.follow(f"apply {file}") == ["recover"]
+    assert await harness.count("deliveries where generation = 1") == 1
+
+
+@pytest.mark.parametrize("options", [{}, {"transport": "pull", "url": ""}])
+async def test_subscription_brings_no_older_or_discarded_event(harness, organization, operator, options):
+    organization.act_in()
+    await harness.post_event()
+    endpoint = await harness.create(name="shop", event_types=["paid"], **options)
+    first, discarded, last = [await post_alone(harness) for _ in range(3)]
+    reply = await harness.send("POST", "/v1/dead-letters/discard", {"receipt_id": discarded["receipt_id"]})
+    assert reply.json()["count"] == 1
+    await operator.follow("endpoints update shop --event-type invoice.paid")
+    assert (await pending(harness, endpoint)).keys() == receipts([first, last])
+
+
+async def test_resume_covers_a_subscription_that_changed_during_the_outage(harness, operator):
+    endpoint, missed = await outage(harness, event_types=["invoice.paid"])
+    missed.append(await harness.post_event("invoice.sent"))
+    await operator.run(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
+    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover", "events"]
+    assert (await pending(harness, endpoint)).keys() == receipts(missed)
+
+
+@pytest.mark.parametrize("together", ["", "--event-type 'invoice.*'"])
+async def test_no_event_arrives_again_in_its_other_version(harness, operator, together):
+    endpoint = await harness.create(event_types=["invoice.paid"], channels=["v1"])
+    for channel in ("v1", "v2"):
+        await post_alone(harness, relay_channels=channel)
+    await succeed(harness)
+    assert await operator.run(f"endpoints update {endpoint['id']} --channel v2 {together}") == []
+    _, refund = [await post_alone(harness, "refund", relay_channels=channel) for channel in ("v1", "v2")]
+    await operator.follow(f"endpoints update {endpoint['id']} --event-type '*'")
+    assert (await pending(harness, endpoint)).keys() == receipts([refund])
+
+
+async def test_skipped_event_keeps_its_version(harness, organization, operator):
+    organization.act_in()
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": {"channels": ["v1"]}})
+    organization.act_in("ada")
+    endpoint, _ = await outage(harness, channels=[])
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    await operator.run(f"endpoints update {endpoint['id']} --channel v1")
+    old, new = [await harness.post_event(relay_channels=channel) for channel in ("v1", "v2")]
+    assert await operator.run(f"endpoints update {endpoint['id']} --channel v2") == []
+    await operator.follow(f"endpoints resume {endpoint['id']}")
+    assert (await pending(harness, endpoint)).keys() & receipts([old, new]) == receipts([old])
+
+
+async def test_command_covers_an_event_beyond_the_search(harness, operator):
+    endpoint = await harness.create(event_types=["paid"])
+    missed = await post_alone(harness)
+    for _ in range(MAX_EVENTS // 500 + 1):
+        await harness.post_batch(500, "other")
+    await operator.follow(f"endpoints update {endpoint['id']} --event-type invoice.paid")
+    assert (await pending(harness, endpoint)).keys() == receipts([missed])
+
+
+@pytest.mark.parametrize("is_bulk", [True, False])
+async def test_resend_to_a_skipping_endpoint_leads_to_its_recovery(harness, operator, is_bulk):
+    endpoint, missed = await outage(harness)
+    (resume,) = await operator.run(f"events resend {'--state dead' if is_bulk else missed[0]['receipt_id']}")
+    await sweep(harness)
+    await operator.follow(resume)
+    assert (await pending(harness, endpoint)).keys() == receipts(missed)
+
+
+@pytest.mark.parametrize(("method", "action"), [("PATCH", ""), ("POST", "/rotate")])
+async def test_new_secret_offers_to_retry_the_kept_requests(harness, operator, method, action):
+    fields = {"name": "code", "provider": "github", "secret": "wrong", "keep_rejected": True}
+    source = (await harness.send("POST", "/v1/sources", fields)).json()
+    request = signed_request("github", urlsplit(source["ingest_url"]).path, secret="right")
+    await call(harness.app, "POST", request.url, headers=request.headers.items(), body=request.body)
+    changed = await harness.send(method, f"/v1/sources/{source['id']}{action}", {"secret": "right"})
+    (command,) = re.findall("`relay (sources rejections [^`]+)`", " ".join(changed.json()["warnings"]))
+    await operator.run(command)
+    assert (await harness.count("receipts"), await harness.count("rejections")) == (1, 0)
