@@ -12,6 +12,7 @@ _TIMES = {
     "disabled_periods": "disabled_at",
     "deliveries": "dead_at generation_started_at claimed_at",
     "receipts": "unrouted_at",
+    "channel_checks": "checked_at",
     "email_holds": "held_at",
     "producer_errors": "first_at last_at",
     "email_recipients": "due_at refilled_at widespread_since widespread_until",

@@ -180,6 +180,10 @@ class ServiceDeps:
         return SignalsCache(self.signals.problems, self.runtime)
 
     @cached_property
+    def checked_problems_cache(self) -> SignalsCache[ProblemSummary]:
+        return SignalsCache(self.signals.checked_problems, self.runtime)
+
+    @cached_property
     def signals_cache(self) -> SignalsCache[SignalsSnapshot]:
         return SignalsCache(self.signals, self.runtime)
 

@@ -18,7 +18,10 @@ BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
 
 
 class ValidationRequest(Struct, frozen=True):
-    """A payload to validate. `key` is its idempotency key. `organization` is set if the tenant is a customer."""
+    """A payload to validate. `key` is its idempotency key. `organization` is set if the tenant is a customer.
+
+    `team` is the tenant that hears of repeated violations, if any.
+    """
 
     tenant: str
     source: str
@@ -27,6 +30,7 @@ class ValidationRequest(Struct, frozen=True):
     requested_schema: SchemaName | None
     payload: bytes
     organization: str | None = None
+    team: str | None = None
 
 
 def select_schema(catalog: SchemaCatalog, request: ValidationRequest) -> SchemaName | Problem | None:

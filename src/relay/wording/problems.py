@@ -41,6 +41,13 @@ FORGOTTEN_CHANNELS = (
     "event is dropped as a duplicate."
 )
 
+REPLACE_KEY = "Create a key with `relay keys create`, switch to it, and revoke the old one."
+EXPIRED_KEY = f"{REPLACE_KEY} Relay did not store the rejected events, so publish them again."
+MISSED_TYPE = (
+    "Fix the producer. Relay cannot resend the missed events, so publish them again with only the missing channel and "
+    "new idempotency keys."
+)
+
 _ENDPOINT, _SOURCE = "relay endpoints show {id}", "relay sources show {id}"
 _DELIVERIES, _DEAD_LETTERS = "relay deliveries list --endpoint {id}", "relay dlq list --endpoint {quoted_name}"
 
@@ -59,6 +66,11 @@ _BY_KIND = {
     ),
     Kind.BACKLOG_GROWING: Description(
         'The endpoint "{name}" is falling behind', "Check its limits and its receiver.", _ENDPOINT
+    ),
+    Kind.KEY_EXPIRING: Description(
+        'The key "{name}" expires soon',
+        "It is in use, and expires at {key.expires_at:%Y-%m-%d %H:%M %Z}. " + REPLACE_KEY,
+        "relay keys list",
     ),
     Kind.EVENT_FAILING: Description(
         'An event keeps failing at "{name}"', "Relay is still retrying. Fix the receiver, or cancel it.", _DELIVERIES
@@ -88,6 +100,12 @@ _BY_PRODUCER_ERROR = {
         "{producer.count:,} reached no endpoint, most recently {producer.event_type}. " + FORGOTTEN_CHANNELS,
         "relay events list {producer_filter}",
     ),
+    ProducerError.NO_DEFAULT_CHANNEL: Description(
+        "{event_type} is published without the default channel",
+        "Subscribed endpoints on {channels} miss these events. " + MISSED_TYPE,
+        "relay events list {type_filter}",
+    ),
+    ProducerError.KEY_EXPIRED: Description('"{name}" has expired, but is still used', EXPIRED_KEY, "relay keys list"),
 }
 
 
@@ -101,6 +119,10 @@ def describe_problem(problem: OpenProblem) -> Description:
         "id": problem.subject_id,
         "producer": problem.producer,
         "producer_filter": producer_filter(problem.producer) if problem.producer else "",
+        "key": problem.expiring_key,
+        "event_type": problem.event_type,
+        "type_filter": shlex.join(["--type", problem.event_type or ""]),
+        "channels": " or ".join(problem.missed_type.channels) if problem.missed_type else "",
         "second_secret": second_secret_advice(problem.provider),
     }
     template = _template(problem)
@@ -134,7 +156,7 @@ def describe_backlog_limit(backlog: Backlog) -> str:
 
 
 def _evidence(problem: OpenProblem) -> Iterator[str]:
-    if problem.event_type is not None:
+    if problem.event_type is not None and problem.missed_type is None:
         yield f"Event type: {problem.event_type}."
     if problem.last_error is not None:
         yield describe_error(problem.last_error)
@@ -143,8 +165,8 @@ def _evidence(problem: OpenProblem) -> Iterator[str]:
 
 
 def _template(problem: OpenProblem) -> Description:
-    if problem.producer is not None:
-        return _BY_PRODUCER_ERROR[problem.producer.cause]
+    if problem.cause is not None:
+        return _BY_PRODUCER_ERROR[problem.cause]
     if problem.blocks_events:
         return _BLOCKED
     if problem.kind is Kind.UNROUTED_EVENTS and problem.subject_id is not None:

@@ -302,6 +302,8 @@ def test_key_works_until_it_expires(source_name: str | None) -> None:
     key = Key(A, "temporary", frozenset({Scope.INGEST}), source_name, expiry)
     credentials = credential_set(source(Proof.BEARER), digest=key)
     assert credentials.authenticate(PresentedCredentials(hash_secret("digest")), 99.0).expiry == expiry
+    assert credentials.expired_producer(hash_secret("digest"), 99.0) is None
+    assert credentials.expired_producer(hash_secret("digest"), 100.0) == key
     assert credentials.authenticate(PresentedCredentials(hash_secret("digest")), 100.0) == AuthFailure(
         AuthFailureReason.INVALID
     )

@@ -19,7 +19,7 @@ from relay.domain.notices.problems import (
     open_problems,
     remembered_subjects,
 )
-from relay.domain.notices.rejections import FailingProducer, KeptMismatches, ProducerError
+from relay.domain.notices.rejections import ExpiringKey, FailingProducer, KeptMismatches, MissedType, ProducerError
 from relay.domain.notices.subjects import (
     Backlog,
     DeadLetters,
@@ -50,7 +50,7 @@ class Listener:
         self.memory, self.delay, self.held_at, self.options = Memory(), timedelta(minutes=delay), at(held), options
         self.items = []
 
-    def hear(self, minute, *subjects, may_end=True):
+    def hear(self, minute, *subjects, may_end=True, **fields):
         """Return the kinds of all notices that are due."""
         kinds = []
         while True:
@@ -60,7 +60,9 @@ class Listener:
                 for kind in (WatchedEndpoint, WatchedSource, DeadLetters, Installation, FailingProducer)
             )
             findings = [
-                *observer.check_tenant(WatchedTenant("acct_a", endpoints, sources, *letters, producers=producers))
+                *observer.check_tenant(
+                    WatchedTenant("acct_a", endpoints, sources, *letters, producers=producers, **fields)
+                )
             ]
             findings += [finding for each in installations for finding in observer.check_installation(each)]
             items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
@@ -512,3 +514,75 @@ def test_retries_back_off():
 def test_rate_limit_waits_for_all_but_one_of_its_burst():
     assert RateLimit(6, timedelta(hours=1)).burst_interval == timedelta(hours=5)
     assert RateLimit(6, timedelta(hours=1)).test_interval == timedelta(hours=2)
+
+
+def disabled(number, minute):
+    return WatchedEndpoint(UUID(int=number), "shop", customer="Ada", is_active=False, disabled_at=at(minute))
+
+
+def test_unnotified_customers_share_one_notice_a_day_without_reminders():
+    listener, later = Listener(), (disabled(2, 5), disabled(3, 6))
+    assert listener.hear(0, unnotified=(disabled(1, 0),)) == ["endpoint_disabled"]
+    assert listener.hear(HOUR, unnotified=later) == []
+    assert listener.hear(DAY, unnotified=later) == ["endpoint_disabled"]
+    assert len(listener.items) == 2
+    for day in range(2, 30):
+        assert listener.hear(day * DAY, unnotified=later) == []
+    assert remembered_subjects(listener.memory) == set()
+    assert listener.hear(30 * DAY, unnotified=(disabled(2, 30 * DAY),)) == ["endpoint_disabled"]
+    assert listener.hear(31 * DAY) + listener.hear(38 * DAY) == []
+    assert listener.memory == Memory()
+
+
+def test_widespread_failure_holds_the_unnotified_customers():
+    listener = Listener(held=5)
+    assert listener.hear(6, unnotified=(disabled(1, 0),)) == []
+    assert listener.hear(15, unnotified=(disabled(1, 0),)) == ["endpoint_disabled"]
+
+
+def test_one_time_notice_is_repeated_only_if_it_did_not_arrive():
+    listener, keys = Listener(), (ExpiringKey(ID, "backend", at(0), at(7 * DAY)),)
+    assert listener.hear(0, expiring_keys=keys) == ["key_expiring"]
+    listener.memory = listener.memory.awaiting(listener.memory.reports, ID)
+    assert listener.hear(DAY, expiring_keys=keys) == ["key_expiring"]
+    assert listener.hear(3 * DAY, expiring_keys=keys) == []
+
+
+def test_missed_type_is_reported_once_until_it_returns():
+    listener, missed = Listener(), MissedType("a", "billing", ("v2",), at(0))
+    assert listener.hear(1, missed_types=(missed,)) == ["producer_failing"]
+    assert listener.hear(9 * DAY, missed_types=(missed,)) + listener.hear(10 * DAY) == []
+    assert listener.hear(11 * DAY, missed_types=(replace(missed, since=at(11 * DAY)),)) == ["producer_failing"]
+
+
+def test_each_cause_of_a_producer_is_listed_once():
+    forgetful = FailingProducer(ID, "billing", ProducerError.NO_CHANNELS, "a", 5, at(0), at(0))
+    tenant = WatchedTenant(
+        "acct_a",
+        producers=(forgetful,),
+        expired_keys=(replace(forgetful, cause=ProducerError.KEY_EXPIRED),),
+        expiring_keys=(ExpiringKey(ID, "backend", at(0), at(DAY)),),
+        missed_types=(MissedType("a", "billing", ("v2",), at(0)), MissedType("b", "shop", ("v2",), at(0))),
+    )
+    causes = [problem.cause for problem in summarize([tenant], at(5), is_complete=True).problems]
+    assert causes == ["no_channels", "key_expired", "no_default_channel", None]
+    assert Listener().hear(5, forgetful, expired_keys=tenant.expired_keys) == ["producer_failing"] * 2
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [
+        (replace(HEALTHY, backlog_died_at=at(30)), []),
+        (replace(HEALTHY, is_active=False), []),
+        (failing(30, can_fix=False), []),
+        (replace(HEALTHY, backlog_died_at=at(-DAY)), ["backlog_cleared"]),
+    ],
+)
+def test_only_a_delivered_backlog_has_caught_up(state, expected):
+    listener, behind = Listener(), replace(HEALTHY, backlog=Backlog(at(0), is_growing=True))
+    assert listener.hear(10, behind) + listener.hear(20, behind) == ["backlog_growing"]
+    assert listener.hear(30, state) + listener.hear(2 * DAY, state) == expected
+
+
+def test_dismissed_failures_are_no_outage():
+    assert Listener().hear(10, failing(0, fails_one_new_event=True, has_dismissed_failures=True)) == []

@@ -16,7 +16,7 @@ def test_an_outage_crowds_out_no_other_problem():
         "acct_default",
         endpoints=tuple(WatchedEndpoint(UUID(int=each), "shop", disabled_at=NOW) for each in range(MAX_PROBLEMS)),
         unrouted=DeadLetters(NOW, NOW),
-        producers=tuple(FailingProducer(UUID(int=1), "billing", each, "a", 5, NOW, NOW) for each in ProducerError),
+        producers=tuple(FailingProducer(UUID(int=1), name, ProducerError.SCHEMA, "a", 5, NOW, NOW) for name in "ab"),
     )
     summary = summarize([tenant], NOW, is_complete=True)
     assert [each.kind for each in summary.problems[:3]] == [*[Kind.PRODUCER_FAILING] * 2, Kind.UNROUTED_EVENTS]

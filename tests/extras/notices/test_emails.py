@@ -337,3 +337,17 @@ async def test_only_the_organization_sets_addresses(harness, organization):
         harness.default_headers[:] = headers
         for method in ("PATCH", "PUT"):
             assert (await harness.send(method, path, {"notification_emails": ["a@example.org"]})).status in (403, 404)
+
+
+@pytest.mark.parametrize(("mailbox", "expected"), [("ada", ["ada disabled"]), (None, ["org disabled"])])
+async def test_disabled_endpoint_is_reported_to_its_customer_or_else_the_organization(
+    harness, scene, mailbox, expected
+):
+    await scene.configure("acct_org", notification_emails=["org@example.org"])
+    await scene.add_failing("ada")
+    if mailbox is None:
+        await scene.configure("ada", notification_emails=[])
+    await scene.attempt("ada", gone)
+    assert await scene.emails(0) == expected
+    await pass_time(harness, timedelta(days=2))
+    assert await scene.emails(0) == []

@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.notices.changes import TEAM_LIMIT
 from relay.extras.notices.notifier import TURN_SECONDS
@@ -19,11 +19,11 @@ from relay.store.notices.setup import NoticeSetup
 from relay.store.notices.summary import ProblemReader
 from relay.wording import no_customer
 from tests.extras.notices.team import BASE_URL, team
-from tests.gateway.api.harness import JSON
+from tests.gateway.api.harness import JSON, attempt_record
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, fail_script, succeed, sweep
+from tests.support.failing import exhaust, fail, fail_script, succeed, sweep
 from tests.support.notices import pass_time
 from tests.support.organizations import UIDS, create_organization
 from tests.support.pull import Consumer
@@ -552,3 +552,41 @@ async def test_subjects_are_read_in_batches(harness):
     subjects = [row["id"] for row in await harness.sql("select id from sources union all select id from endpoints")]
     (tenant,) = (await ProblemStore(harness.database).watch({"acct_default": subjects}, batch=2)).values()
     assert sorted(each.id for each in (*tenant.endpoints, *tenant.sources)) == sorted(subjects)
+
+
+async def test_discarding_a_rejected_event_starts_no_alarm(harness, team):
+    await team.subscribe()
+    await harness.create(event_types=["invoice.*"])
+    await team.attempt(succeed)
+    await harness.post_event()
+    fields = {"status_code": 422, "dead_reason": DeadReason.PERMANENT_FAILURE}
+    record = attempt_record(await harness.claim(), DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, **fields)
+    await harness.queue.record([record])
+    assert await team.hear(3) == ["chat dead_letters"]
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    assert await team.hear() + await team.hear(60) == ["chat dead_letters_cleared"]
+    assert not (await ProblemReader(harness.database).read(None)).problems
+
+
+async def test_canceling_a_throttled_event_starts_no_alarm(harness, team):
+    await team.subscribe()
+    await harness.create(event_types=["invoice.*"])
+    await team.attempt(succeed)
+    await harness.post_event()
+    await fail(harness, status_code=429)
+    assert await team.hear(3) == []
+    ((delivery,),) = await harness.sql("select id from deliveries where status = 'pending'")
+    assert (await harness.send("POST", f"/v1/deliveries/{delivery}/cancel")).status == 202
+    assert await team.hear(60) == []
+
+
+async def test_backlog_that_expired_has_not_caught_up(harness, team):
+    await team.subscribe()
+    await harness.create(event_types=["invoice.*"], max_age_seconds=600)
+    await harness.post_batch(20)
+    await age_ids(harness, 15)
+    assert await team.hear() + await team.hear(6) == ["chat backlog_growing"]
+    await sweep(harness)
+    assert await team.hear() + await team.hear(3) == ["chat dead_letters"]
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    assert await team.hear() + await team.hear(48 * 60) == ["chat dead_letters_cleared"]

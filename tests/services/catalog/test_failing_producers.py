@@ -12,6 +12,7 @@ from relay.gateway.ingest.producer_errors import MAX_COUNTERS_PER_TENANT
 from relay.store.catalog.schemas import SchemaStore
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
 from tests.support.asgi import call
+from tests.support.credentials import bearer
 from tests.support.notices import create_notifier
 from tests.support.organizations import UIDS, create_organization
 
@@ -153,3 +154,15 @@ async def test_missing_channels_count_if_the_organization_pins_endpoints(harness
     await harness.create(channels=["v1"])
     await harness.post_batch(5)
     assert await failing(harness, organization.id) == expected
+
+
+async def test_a_customers_own_key_is_not_the_organizations_producer(harness):
+    organization = await create_organization(harness, uids=("ada",))
+    await require_numbers(harness)
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": {"channels": ["v1"]}})
+    key = await harness.credentials.key("admin", tenant=organization.customers["ada"])
+    harness.default_headers[:] = [bearer(key.secret)]
+    await harness.create(channels=["v1"])
+    await harness.post_batch(5)
+    await violate(harness, 5)
+    assert await harness.count("producer_errors") == 0

@@ -95,7 +95,10 @@ class ApiReader:
 
     async def signals(self, tenant: str | None) -> SignalsShown:
         """Return a tenant's health measurements, such as its backlog and open problems, including its customers."""
-        signals: SignalsShown = await self._get("/v1/signals", {"include_customers": "true"}, tenant)
+        query = {"include_customers": "true"}
+        # Servers before 0.8.0 reject `check_channels`.
+        checked = await self._get_if_allowed("/v1/signals", query | {"check_channels": "true"}, tenant)
+        signals: SignalsShown = checked or await self._get("/v1/signals", query, tenant)
         return signals
 
     async def tenant_name(self, tenant_id: str) -> str:

@@ -41,7 +41,7 @@ async def diagnose_traffic(database: Database) -> Findings:
 
     read_errors: Findings = ()
     try:
-        summary = await ProblemReader(database).read(None)
+        summary = await ProblemReader(database, checks_channels=True).read(None)
     except StoreUnavailable as error:
         summary = ProblemSummary((), is_complete=False)
         read_errors = (warning(problems.CHECK, f"{NOT_CHECKED}: {one_line(error)}"),)

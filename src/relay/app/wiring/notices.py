@@ -14,6 +14,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
+from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.recipients import RecipientStore
 from relay.store.notices.setup import NoticeSetup
@@ -32,6 +33,7 @@ def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
         BackupStore(database),
         disk,
         SnapshotStore(database),
+        ChannelChecks(database),
     )
 
 

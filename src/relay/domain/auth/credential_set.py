@@ -217,6 +217,13 @@ class CredentialSet:
             return _INVALID
         return Identity(vendor.tenant, vendor.name, f"source:{vendor.name}", _VENDOR_SCOPES)
 
+    def expired_producer(self, token_sha256: bytes, now: float) -> Key | None:
+        """Return the key with this hash if it is a top-level tenant's, and could publish until it expired."""
+        key = self._keys.get(token_sha256)
+        if key is None or key.expiry is None or now < key.expiry.until:
+            return None
+        return key if key.tenant in self.tenants and Scope.INGEST in effective_scopes(key.scopes) else None
+
     def _source_by_subject(self, subjects: Iterable[str]) -> Source | None:
         """Return the source that matches these certificate names, or None unless exactly one matches."""
         matches = [self._by_subject[subject] for subject in subjects if subject in self._by_subject]

@@ -9,6 +9,7 @@ problem gets a notice of its end.
 - It is reported again sooner if there is "news": it has a new cause, or has begun to block later events.
 - A problem that keeps returning must stay away for longer before it counts as ended, so flapping causes few notices.
 - If some of its events expire, it ends with a notice of that loss instead of a notice of recovery.
+- A "one-time" problem gets a single notice, without reminders or an end.
 
 "Kept" requests are a vendor's rejected requests that Relay stores for a retry, until they expire.
 """
@@ -22,7 +23,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.subjects import Subject
+from relay.domain.notices.subjects import Subject, WatchedTenant
 
 REMINDER_TIME = timedelta(days=1)
 
@@ -101,11 +102,12 @@ class Finding:
     """The result of checking one subject for one problem. `end` is the kind of notice that reports its end.
 
     If there is no `problem` and `is_over` is false, the evidence is unclear, and nothing changes.
+    A one-time problem has no `end`, and has a finding only while it lasts.
     """
 
     key: str
     subject: Subject
-    end: Kind
+    end: Kind | None
     problem: Problem | None = None
     is_over: bool = False
 
@@ -134,6 +136,7 @@ class Report:
     expires_at: datetime | None = None
     # At least this many requests or events have expired.
     lost: int = 0
+    is_one_time: bool = False
 
     @property
     def settle_time(self) -> timedelta:
@@ -154,8 +157,8 @@ class Report:
         expired = max(self.kept - kept, 1) if has_oldest_expired else 0
         return replace(self, kept=kept, expires_at=expires_at, lost=self.lost + expired)
 
-    def end_kind(self, finding: Finding) -> Kind:
-        return Kind.EVENTS_LOST if self.lost else finding.end
+    def end_kind(self, recovery: Kind) -> Kind:
+        return Kind.EVENTS_LOST if self.lost else recovery
 
     def recent_news(self, now: datetime) -> tuple[datetime, ...]:
         return tuple(sent_at for sent_at in self.news if now < sent_at + REMINDER_TIME)
@@ -179,7 +182,8 @@ class Memory:
 
     def unfinished(self) -> set[str]:
         """Return the keys of the problems whose end has yet to reach the recipient."""
-        return {key for key, report in self.reports.items() if report.ended_at is None or report.unconfirmed}
+        with_end = {key: report for key, report in self.reports.items() if not report.is_one_time}
+        return {key for key, report in with_end.items() if report.ended_at is None or report.unconfirmed}
 
     def awaiting(self, keys: Collection[str], receipt: UUID | None) -> Memory:
         """Record that these reports wait for the notice with this receipt to arrive. None ends their wait."""
@@ -216,10 +220,12 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
     An open report without a finding is forgotten, as when its subject is deleted.
     """
     suspected = _suspected_since(findings, memory, now)
-    reports = _recently_ended(memory, now)
+    reports = _recently_ended(memory, now) | _one_time_reports(findings, memory, now)
     # A `due` item can cause a notice. A `joining` item is only added to a notice that a due item causes.
-    due, joining = [], []
+    due, joining = _due_once(findings, memory, now), []
     for finding in findings:
+        if finding.end is None:
+            continue
         problem, previous = finding.problem, memory.open_report(finding.key)
         # A problem that needs confirmation is only as old as the first check that found it.
         age = timedelta() if problem is None else now - suspected.get(finding.key, problem.since)
@@ -234,10 +240,10 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
             has_stayed_away = over_since is not None and now >= over_since + previous.settle_time
             if may_end and is_over and has_stayed_away:
                 ending = replace(previous, sent_at=now, ended_at=now)
-                due.append(Item(previous.end_kind(finding), finding, ending, previous))
+                due.append(Item(previous.end_kind(finding.end), finding, ending, previous))
         elif finding.is_over and (ended := reports.get(finding.key)) and ended.needs_reminder(now):
             # The notice of its end never arrived, so send it again.
-            due.append(Item(ended.end_kind(finding), finding, replace(ended, sent_at=now), ended))
+            due.append(Item(ended.end_kind(finding.end), finding, replace(ended, sent_at=now), ended))
         # Then decide whether to report the problem itself, for the first time or again.
         if problem and not problem.is_on_hold and (previous is None or _needs_repeating(problem, previous, now)):
             item = Item(problem.kind, finding, _new_report(problem, reports.get(finding.key), now), previous)
@@ -248,6 +254,30 @@ def review(findings: Sequence[Finding], memory: Memory, now: datetime, *, may_en
     items = _most_urgent(due, joining)
     reports |= {item.finding.key: item.report for item in items}
     return Review(items, replace(memory, reports=reports, suspected=suspected))
+
+
+def _due_once(findings: Sequence[Finding], memory: Memory, now: datetime) -> list[Item]:
+    """Return the one-time problems that are new, or whose notice never arrived."""
+    due = []
+    for finding in findings:
+        problem, last = finding.problem, memory.reports.get(finding.key)
+        if finding.end is not None or problem is None or problem.is_on_hold:
+            continue
+        if last is None or problem.is_worse or last.needs_reminder(now):
+            report = Report(problem.kind, problem.since, now, problem.latest, is_one_time=True)
+            due.append(Item(problem.kind, finding, report, previous=None))
+    return due
+
+
+def _one_time_reports(findings: Sequence[Finding], memory: Memory, now: datetime) -> dict[str, Report]:
+    """Keep the report of each one-time problem until no check has found it for `MEMORY_TIME`."""
+    found = {finding.key for finding in findings}
+    reports = {}
+    for key, report in memory.reports.items():
+        over_since = None if key in found else report.over_since or now
+        if report.is_one_time and (over_since is None or now < over_since + MEMORY_TIME):
+            reports[key] = replace(report, over_since=over_since)
+    return reports
 
 
 def _suspected_since(findings: Sequence[Finding], memory: Memory, now: datetime) -> dict[str, datetime]:
@@ -291,6 +321,8 @@ def _most_urgent(due: Sequence[Item], joining: Sequence[Item]) -> list[Item]:
 
 
 def _share_a_notice(item: Item, other: Item) -> bool:
+    if isinstance(item.finding.subject, WatchedTenant):  # Each of a tenant's own problems has its own text.
+        return item is other
     return item.kind is other.kind and type(item.finding.subject) is type(other.finding.subject)
 
 

@@ -21,6 +21,7 @@ class Kind(StrEnum):
     SOURCE_SILENT = "source_silent"
     BACKLOG_GROWING = "backlog_growing"
     EVENT_FAILING = "event_failing"
+    KEY_EXPIRING = "key_expiring"
     DISK_LOW = "disk_low"
     BACKUP_FAILING = "backup_failing"
     OLD_SNAPSHOT = "old_snapshot"

@@ -18,7 +18,7 @@ long that it slows Relay. An endpoint's `can_fix` is false if a tenant other tha
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from enum import StrEnum
@@ -29,6 +29,7 @@ from relay.domain.backups import BackupState
 from relay.domain.disk import DiskState, DiskStatus
 from relay.domain.notices.changes import EXPIRY_WARNING_TIME, MEMORY_TIME, REMINDER_TIME, Finding, Memory, Problem
 from relay.domain.notices.notice import Kind
+from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
 from relay.domain.notices.subjects import (
     DeadLetters,
@@ -81,17 +82,25 @@ class Topic(StrEnum):
     SILENT = "silent"
     UNROUTED = "unrouted"
     PRODUCERS = "producers"
+    EXPIRED_KEYS = "expired_keys"
+    EXPIRING_KEY = "expiring_key"
+    MISSED_TYPE = "missed_type"
+    UNNOTIFIED = "unnotified"
     SNAPSHOT = "snapshot"
     DISK = "disk"
     BACKUP = "backup"
 
-    def key(self, subject: UUID) -> str:
+    def key(self, subject: UUID | str) -> str:
         return f"{self}:{subject}"
 
 
 def remembered_subjects(memory: Memory) -> set[UUID]:
     """Return the endpoints and sources whose problems have yet to end."""
     return {UUID(key.partition(":")[2]) for key in memory.unfinished() if ":" in key}
+
+
+def producers_of(topic: str, tenant: WatchedTenant) -> Sequence[FailingProducer]:
+    return tenant.expired_keys if topic == Topic.EXPIRED_KEYS else tenant.producers
 
 
 def has_operator_problem(memory: Memory) -> bool:
@@ -158,7 +167,36 @@ class Observer:
         yield from self._check_dead_letters(
             unrouted, Kind.UNROUTED_EVENTS, tenant.unrouted, explained_until=self.now - MEMORY_TIME
         )
-        yield self._check_producers(tenant)
+        yield self._check_producers(Topic.PRODUCERS, tenant)
+        yield self._check_producers(Topic.EXPIRED_KEYS, tenant)
+        for key in tenant.expiring_keys:
+            yield Finding(Topic.EXPIRING_KEY.key(key.id), key, None, Problem(Kind.KEY_EXPIRING, key.since))
+        yield from self._check_missed_types(tenant)
+        yield from self._check_unnotified(tenant)
+
+    def _check_missed_types(self, tenant: WatchedTenant) -> Iterator[Finding]:
+        # The notice about a producer that sends no channels at all covers its types.
+        covered = {producer.name for producer in tenant.producers if producer.cause is ProducerError.NO_CHANNELS}
+        for missed in tenant.missed_types:
+            key = Topic.MISSED_TYPE.key(missed.event_type)
+            report = self.memory.reports.get(key)
+            has_returned = report is not None and missed.since > report.sent_at
+            is_on_hold = report is not None and self.now < report.sent_at + REMINDER_TIME
+            if missed.producer not in covered:
+                problem = Problem(Kind.PRODUCER_FAILING, missed.since, is_worse=has_returned, is_on_hold=is_on_hold)
+                yield Finding(key, missed, None, problem)
+
+    def _check_unnotified(self, tenant: WatchedTenant) -> Iterator[Finding]:
+        """Find the disabled endpoints whose customers could not be notified. They share one notice a day."""
+        earlier = {key: report for key, report in self.memory.reports.items() if key.startswith(Topic.UNNOTIFIED)}
+        was_reported_today = any(self.now < report.sent_at + REMINDER_TIME for report in earlier.values())
+        for endpoint in tenant.unnotified:
+            # There is no problem yet if a widespread failure covers it.
+            if problem := self._check_endpoint(endpoint).problem:
+                key = Topic.UNNOTIFIED.key(endpoint.id)
+                is_disabled_again = key in earlier and earlier[key].latest != endpoint.disabled_at
+                problem = replace(problem, is_worse=is_disabled_again, is_on_hold=was_reported_today)
+                yield Finding(key, endpoint, None, problem)
 
     def check_installation(self, installation: Installation) -> Iterator[Finding]:
         disk = Finding(Topic.DISK, installation, Kind.DISK_RECOVERED)
@@ -228,7 +266,10 @@ class Observer:
 
         Failed retries of earlier failures do not show an outage. Neither does one new event, if the receiver rejected
         it, throttled it, or is known to fail some events. The exception for one new event does not apply to customers.
+        Discarding or canceling events removes that evidence, which must not turn their failures into an outage.
         """
+        if endpoint.has_dismissed_failures:
+            return True
         if self.is_customer or not endpoint.fails_one_new_event:
             return endpoint.fails_only_retries
         letters, event = endpoint.dead_letters, endpoint.failing_event
@@ -249,9 +290,7 @@ class Observer:
         # While the endpoint is down, a time far in the future makes its failure explain everything.
         explained_until = self.now + MEMORY_TIME if is_down else self._explained_until(endpoint)
         backlog = endpoint.backlog
-        backlog_finding = Finding(
-            Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED, is_over=backlog is None
-        )
+        backlog_finding = Finding(Topic.BACKLOG.key(endpoint.id), endpoint, Kind.BACKLOG_CLEARED)
         # A dead letter that blocks later events has its own notice.
         is_explained = is_blocked or self.now <= explained_until
         if backlog and backlog.has_only_retries and endpoint.last_error != THROTTLED:
@@ -268,7 +307,18 @@ class Observer:
             is_blocking=is_blocked and not is_down,
             has_backlog_problem=backlog_finding.problem is not None,
         )
-        yield backlog_finding
+        if backlog is None:
+            yield from self._check_ended_backlog(backlog_finding, endpoint)
+        else:
+            yield backlog_finding
+
+    def _check_ended_backlog(self, finding: Finding, endpoint: WatchedEndpoint) -> Iterator[Finding]:
+        """Decide whether an endpoint has caught up. A backlog also disappears when its deliveries fail or expire."""
+        report, died_at = self.memory.open_report(finding.key), endpoint.backlog_died_at
+        if report is None or died_at is None or died_at < (report.since or report.sent_at):
+            yield replace(finding, is_over=endpoint.is_active and self._outage_since(endpoint) is None)
+        elif self.now < died_at + REMINDER_TIME:
+            yield finding  # A recovery may still deliver it. Later, the report is forgotten without a notice.
 
     def _check_bad_events(
         self, endpoint: WatchedEndpoint, explained_until: datetime, *, is_blocking: bool, has_backlog_problem: bool
@@ -393,13 +443,14 @@ class Observer:
     def _rejecting_delay(self) -> timedelta:
         return self.delay if self.is_customer else min(self.delay, REJECTING_TIME)
 
-    def _check_producers(self, tenant: WatchedTenant) -> Finding:
-        finding = Finding(Topic.PRODUCERS, tenant, Kind.PRODUCER_RECOVERED, is_over=not tenant.producers)
-        if self.is_customer or not tenant.producers:
+    def _check_producers(self, topic: Topic, tenant: WatchedTenant) -> Finding:
+        producers = producers_of(topic, tenant)
+        finding = Finding(topic, tenant, Kind.PRODUCER_RECOVERED, is_over=not producers)
+        if self.is_customer or not producers:
             return finding
         # The cause is the producer that began to fail last, so another failing producer counts as a new cause.
-        since, newest_id = max((producer.first_at, producer.id) for producer in tenant.producers)
-        grew_at = max(producer.last_at for producer in tenant.producers)
+        since, newest_id = max((producer.first_at, producer.id) for producer in producers)
+        grew_at = max(producer.last_at for producer in producers)
         problem = Problem(Kind.PRODUCER_FAILING, since, self._rejecting_delay, grew_at=grew_at, cause=str(newest_id))
         return replace(finding, problem=problem)
 

@@ -32,6 +32,8 @@ class ProducerError(StrEnum):
 
     SCHEMA = "schema"
     NO_CHANNELS = "no_channels"
+    NO_DEFAULT_CHANNEL = "no_default_channel"
+    KEY_EXPIRED = "key_expired"
 
 
 class ProducerErrors(NamedTuple):
@@ -51,7 +53,7 @@ class ProducerErrors(NamedTuple):
 class FailingProducer:
     """An API key or application source whose events keep failing for one cause.
 
-    `event_type` is the type of the latest failed event.
+    `event_type` is the type of the latest failed event. It is empty for an expired key, whose requests are not read.
     """
 
     id: UUID
@@ -61,3 +63,23 @@ class FailingProducer:
     count: int
     first_at: datetime
     last_at: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class MissedType:
+    """An event type that subscribed endpoints miss, because it is published without the default `channels`."""
+
+    event_type: str
+    producer: str
+    channels: tuple[str, ...]
+    since: datetime
+
+
+@dataclass(frozen=True, slots=True)
+class ExpiringKey:
+    """A team's API key that is in use, and has been about to expire `since` a time."""
+
+    id: UUID
+    name: str
+    since: datetime
+    expires_at: datetime

@@ -10,7 +10,7 @@ from relay.domain.auth.vendor_sources import Rejected, SignedRejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import DiskStatus
 from relay.domain.notices.handlers import Routing
-from relay.domain.notices.rejections import FailingProducer, KeptMismatches
+from relay.domain.notices.rejections import ExpiringKey, FailingProducer, KeptMismatches, MissedType
 from relay.domain.snapshots import OldSnapshot
 from relay.domain.telemetry.maintenance import BacklogLimited
 
@@ -23,13 +23,15 @@ class Affected:
     """The events that a problem affects: the number that wait to be delivered, and the number of dead letters.
 
     `retries_until` estimates when the oldest failing event gets its last attempt, assuming that no attempt is delayed.
-    `expires_at` is when that event reaches the endpoint's maximum age.
+    `expires_at` is when that event reaches the endpoint's maximum age. `skipped_expire_at` is when retention starts to
+    remove the events that a disabled endpoint skips.
     """
 
     waiting: int = 0
     dead: int = 0
     retries_until: datetime | None = None
     expires_at: datetime | None = None
+    skipped_expire_at: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +110,10 @@ class WatchedEndpoint:
     fails_only_retries: bool = False
     # Whether its current failures are such retries, plus exactly one new event.
     fails_one_new_event: bool = False
+    # Whether a dead letter was discarded since it began to fail, or none of its failed events is left.
+    has_dismissed_failures: bool = False
+    # When it last lost a part of its backlog, which became dead letters instead of being delivered.
+    backlog_died_at: datetime | None = None
     # Whether it has a backlog, or is disabled and skips new events.
     misses_events: bool = False
     # For an ordered endpoint, the time of the first dead letter that blocks later events.
@@ -168,6 +174,12 @@ class WatchedTenant:
     producers: tuple[FailingProducer, ...] = ()
     # The types of the latest events that matched no endpoint, newest first.
     unrouted_types: tuple[str, ...] = ()
+    # The expired keys with which producers still try to publish.
+    expired_keys: tuple[FailingProducer, ...] = ()
+    expiring_keys: tuple[ExpiringKey, ...] = ()
+    missed_types: tuple[MissedType, ...] = ()
+    # The endpoints that Relay disabled without being able to notify their customers. Only notices report these.
+    unnotified: tuple[WatchedEndpoint, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,4 +195,4 @@ class Installation:
     snapshot: OldSnapshot | None = None
 
 
-Subject = WatchedEndpoint | WatchedSource | WatchedTenant | Installation
+Subject = WatchedEndpoint | WatchedSource | WatchedTenant | Installation | MissedType | ExpiringKey

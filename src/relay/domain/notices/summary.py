@@ -9,8 +9,8 @@ from datetime import datetime
 from relay.domain import ids
 from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.problems import open_problems
-from relay.domain.notices.rejections import FailingProducer
+from relay.domain.notices.problems import open_problems, producers_of
+from relay.domain.notices.rejections import ExpiringKey, FailingProducer, MissedType, ProducerError
 from relay.domain.notices.subjects import Backlog, Failure, WatchedEndpoint, WatchedSource, WatchedTenant
 
 MAX_PROBLEMS = 100
@@ -40,6 +40,14 @@ class OpenProblem:
     has_dead_letters: bool = False
     backlog: Backlog | None = None
     provider: str | None = None
+    missed_type: MissedType | None = None
+    expiring_key: ExpiringKey | None = None
+
+    @property
+    def cause(self) -> ProducerError | None:
+        if self.missed_type is not None:
+            return ProducerError.NO_DEFAULT_CHANNEL
+        return self.producer.cause if self.producer else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,10 +117,14 @@ def _problems_of(tenant: WatchedTenant, now: datetime) -> Iterator[OpenProblem]:
                 customer_uid=subject.customer_uid,
                 has_mismatches=isinstance(subject, WatchedSource) and subject.mismatches is not None,
             )
+        elif isinstance(subject, MissedType):
+            yield replace(found, name=subject.producer, event_type=subject.event_type, missed_type=subject)
+        elif isinstance(subject, ExpiringKey):
+            yield replace(found, name=subject.name, expiring_key=subject)
         elif problem.kind is Kind.PRODUCER_FAILING:  # List each failing API key or application source separately.
             yield from (
                 replace(found, since=producer.first_at, name=producer.name, producer=producer)
-                for producer in tenant.producers
+                for producer in producers_of(finding.key, tenant)
             )
         else:  # The tenant has events that matched no endpoint.
             yield replace(found, event_type=next(iter(tenant.unrouted_types), None))

@@ -11,8 +11,8 @@ widespread within a window of a day or less. Customers are not blamed for an out
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from itertools import groupby
 from operator import attrgetter
@@ -21,9 +21,17 @@ from uuid import UUID
 
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
-from relay.domain.notices.changes import Item, Memory, retry_delay, review
+from relay.domain.notices.changes import MEMORY_TIME, Item, Memory, retry_delay, review
 from relay.domain.notices.notice import EmailFailed, EmailRejected, MailServerUnavailable, Notice
-from relay.domain.notices.problems import Observer, Topic, has_operator_problem, needs_operator, remembered_subjects
+from relay.domain.notices.problems import (
+    Observer,
+    Topic,
+    has_operator_problem,
+    needs_operator,
+    producers_of,
+    remembered_subjects,
+)
+from relay.domain.notices.rejections import ExpiringKey, MissedType
 from relay.domain.notices.subjects import Installation, WatchedEndpoint, WatchedTenant
 from relay.domain.notices.widespread import Stage, due_stage
 from relay.domain.runtime import Runtime
@@ -35,6 +43,7 @@ from relay.store.backup.status import BackupStore
 from relay.store.db.snapshots import SnapshotStore
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION
+from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore, TenantToCheck
 from relay.store.notices.recipients import Recipient, RecipientStore
 from relay.store.notices.setup import NoticeSetup
@@ -44,6 +53,9 @@ if TYPE_CHECKING:
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, 20.0
 BATCH = 100
+
+FULL_SEARCH_SECONDS = 3600.0
+"""How often the notifier also reads the customers' endpoints that have been disabled for over `MEMORY_TIME`."""
 
 TURN_SECONDS = 5.0
 """How long the notifier sends one organization's notices before it moves on to the next organization.
@@ -61,6 +73,7 @@ class NoticeStores(NamedTuple):
     backups: BackupStore
     disk: DiskForecast
     snapshots: SnapshotStore
+    channels: ChannelChecks
 
 
 class _Due(NamedTuple):
@@ -71,7 +84,7 @@ class _Due(NamedTuple):
     memory: Memory
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Notifier:
     """The loop that sends the notices of the whole installation. Without a `mailer`, it ignores email addresses."""
 
@@ -82,12 +95,19 @@ class Notifier:
     retry: RetryPolicy = DEFAULT
     dead_days: int = DEFAULT_RETENTION.dead_days
     delivered_days: int = DEFAULT_RETENTION.delivered_days
+    _full_search_at: float = field(default=-math.inf, init=False)
 
     def loop(self) -> MaintenanceLoop:
         return MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
 
     async def step(self) -> Round:
-        """Give each recipient its most urgent notice."""
+        """Give each recipient its most urgent notice, and then make a check of channels if one is due."""
+        tried = await self._notify()
+        has_checked = await self.stores.channels.check_next()
+        return Round(tried, has_more=tried > 0 or has_checked)
+
+    async def _notify(self) -> int:
+        """Return the number of notices that were tried."""
         stores = self.stores
         await stores.recipients.prune()
         installation = await _read_installation(stores)
@@ -96,9 +116,10 @@ class Notifier:
         # These tenants may be due a notice. A customer's `owner` is its organization. Other tenants own themselves.
         candidates = await stores.problems.suspects(operators)
         if not candidates:
-            return Round()
-        base_url = (await stores.setup.settings()).base_url
-        step = _Step(self, operators, base_url, self.mailer)
+            return 0
+        settings = await stores.setup.settings()
+        unnotified = await self._find_unnotified(sends_email=self.mailer is not None or bool(settings.sends_email))
+        step = _Step(self, operators, settings.base_url, self.mailer, unnotified)
         groups = {owner: list(group) for owner, group in groupby(candidates, attrgetter("owner"))}
         # Record every organization's outage before sending, which can take long. Otherwise, another dispatcher could
         # blame customers for the outage meanwhile.
@@ -112,7 +133,14 @@ class Notifier:
                 # Only the organization hears about an outage, and about its broken scripts, which may be the cause.
                 served = [candidate for candidate in group if candidate.tenant == owner]
             tried += await step.take_turn(served, activity[owner])
-        return Round(tried, has_more=tried > 0)
+        return tried
+
+    async def _find_unnotified(self, *, sends_email: bool) -> dict[str, list[WatchedEndpoint]]:
+        max_age: timedelta | None = MEMORY_TIME
+        if self.runtime.monotonic() >= self._full_search_at:
+            max_age = None
+            self._full_search_at = self.runtime.monotonic() + FULL_SEARCH_SECONDS
+        return await self.stores.problems.unnotified(max_age, sends_email=sends_email)
 
 
 async def _read_installation(stores: NoticeStores) -> Installation:
@@ -130,6 +158,7 @@ class _Step:
     operators: Collection[str]
     base_url: str | None
     mailer: Mailer | None
+    unnotified: Mapping[str, Sequence[WatchedEndpoint]]  # By organization.
 
     @property
     def has_mailer(self) -> bool:
@@ -199,6 +228,7 @@ class _Step:
             dead_letter_lifetime=timedelta(days=self.notifier.dead_days),
             event_lifetime=timedelta(days=self.notifier.delivered_days),
         )
+        tenant = replace(tenant, unnotified=tuple(self.unnotified.get(tenant.id, ())))
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):
             installation_findings = list(observer.check_installation(await _read_installation(stores)))
@@ -218,14 +248,21 @@ class _Step:
         if isinstance(subject, Installation):
             return others.write_installation(reader, items[0], subject)
         if isinstance(subject, WatchedTenant):
-            if items[0].finding.key == Topic.PRODUCERS:
-                return others.write_producers(reader, items[0], subject.producers)
+            if items[0].finding.key != Topic.UNROUTED:
+                return others.write_producers(reader, items[0], producers_of(items[0].finding.key, subject))
             return others.write_unrouted(
                 reader, items[0], subject.unrouted_types, *await problems.count_unrouted(subject.id)
             )
-        listed = [item.finding.subject for item in items[: lists.MAX_LISTED]]
+        subjects = [item.finding.subject for item in items]
+        if types := [each for each in subjects if isinstance(each, MissedType)]:
+            return others.write_missed_types(reader, types)
+        if keys := [each for each in subjects if isinstance(each, ExpiringKey)]:
+            return others.write_expiring_keys(reader, keys)
+        listed = subjects[: lists.MAX_LISTED]
         endpoints = [endpoint.id for endpoint in listed if isinstance(endpoint, WatchedEndpoint)]
-        return lists.write_list(reader, items, await problems.count_deliveries(endpoints, self.notifier.retry))
+        retention = timedelta(days=self.notifier.delivered_days)
+        affected = await problems.count_deliveries(endpoints, self.notifier.retry, retention)
+        return lists.write_list(reader, items, affected)
 
     async def _send(self, recipient: Recipient, reader: Reader, due: _Due) -> bool:
         """Send the notice if one is due, and store the recipient's memory. Return whether a notice was tried."""

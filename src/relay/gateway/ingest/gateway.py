@@ -146,6 +146,7 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     validator = PayloadValidator(
         route_cache=route_cache, schemas=rules.schemas, pool=rules.validator_pool, runtime=runtime
     )
+    senders.report_expired_keys(validator.producers.record_expired_key)
     notifier = DispatcherNotifier(wakeups, runtime, local_dispatcher)
     appender = Appender(
         journal=journal,

@@ -1,4 +1,4 @@
-"""Count and log each producer's events that fail their schema or lack channels.
+"""Count and log each producer's events that fail their schema, lack channels or have an expired key.
 
 A producer is the source or API key that sent the event.
 
@@ -13,6 +13,7 @@ import logging
 import math
 from collections import Counter
 
+from relay.domain.auth.credentials import Key
 from relay.domain.notices.rejections import ProducerError, ProducerErrors
 from relay.domain.runtime import Runtime
 from relay.services.schema_selection import ValidationRequest
@@ -44,12 +45,16 @@ class ProducerErrorRecorder:
         self._logged_at = -math.inf
 
     def record_violation(self, request: ValidationRequest) -> None:
-        owner, now = request.organization or request.tenant, self._runtime.monotonic()
-        self.record(ProducerErrors(owner, request.source, ProducerError.SCHEMA, request.type, 1))
+        now = self._runtime.monotonic()
+        if request.team is not None:
+            self.record(ProducerErrors(request.team, request.source, ProducerError.SCHEMA, request.type, 1))
         if now - self._logged_at >= LOG_INTERVAL_SECONDS:
             self._logged_at = now
             fields = {"tenant": request.tenant, "source": request.source, "event_type": request.type}
             logger.warning("event_failed_schema", extra={"fields": fields})
+
+    def record_expired_key(self, key: Key) -> None:
+        self.record(ProducerErrors(key.tenant, key.actor, ProducerError.KEY_EXPIRED, "", 1))
 
     def record(self, errors: ProducerErrors) -> None:
         key = errors.tenant, errors.producer, errors.cause

@@ -96,6 +96,7 @@ class Revalidator:
             submission.requested_schema,
             envelope.payload,
             submission.caller.organization,
+            submission.caller.team,
         )
         match await self._validator.validate(request):
             case Validated(schema, catalog_version):

@@ -61,7 +61,14 @@ UNUSABLE = "the schema is unusable"
 
 def validation_request(caller: Caller, event: PostedEvent) -> ValidationRequest:
     return ValidationRequest(
-        caller.tenant, caller.source, event.key, event.type, event.requested_schema, event.payload, caller.organization
+        caller.tenant,
+        caller.source,
+        event.key,
+        event.type,
+        event.requested_schema,
+        event.payload,
+        caller.organization,
+        caller.team,
     )
 
 

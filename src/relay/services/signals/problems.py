@@ -31,10 +31,12 @@ class OpenProblemShown(ResponseModel):
     kind: str = Field(description="The notice's kind.", examples=["dead_letters"])
     since: Timestamp
     tenant: str = Field(examples=["acct_default"])
-    name: str | None = Field(description="The endpoint, source or producer.", examples=["ledger"])
+    name: str | None = Field(description="The endpoint, source, producer or key.", examples=["ledger"])
     subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
     blocks_events: bool = Field(description="Whether later events wait behind a dead letter.", examples=[False])
-    cause: str | None = Field(description="For a producer, `schema` or `no_channels`.", examples=[None])
+    cause: str | None = Field(
+        description="For a producer, `schema`, `no_channels`, `no_default_channel` or `key_expired`.", examples=[None]
+    )
     last_error: str | None = Field(None, description="The code of the latest error.", examples=["http_422"])
     event_type: str | None = Field(None, description="The type of an affected event.", examples=["invoice.paid"])
     limit: str | None = Field(None, description="What limits a backlog, such as `rate_limit`.", examples=[None])
@@ -56,9 +58,9 @@ class OpenProblemShown(ResponseModel):
             name=problem.name,
             subject_id=problem.subject_id,
             blocks_events=problem.blocks_events,
-            cause=problem.producer.cause if problem.producer else None,
+            cause=problem.cause,
             last_error=problem.last_error,
-            event_type=problem.producer.event_type if problem.producer else problem.event_type,
+            event_type=(problem.producer.event_type or None) if problem.producer else problem.event_type,
             limit=problem.backlog.limit if problem.backlog else None,
             title=title,
             advice=with_uid(advice, problem.tenant, problem.customer_uid if can_use_uids else None),

@@ -57,6 +57,13 @@ class SignalsQuery(BaseModel):
             "customers. Its own endpoints are listed first."
         ),
     )
+    check_channels: bool = Field(
+        default=False,
+        description=(
+            "Whether to search now for event types that lack an organization's default channels. Otherwise, "
+            "`problems` has the result of a search that runs every 15 minutes."
+        ),
+    )
 
 
 class NormalShown(ResponseModel):
@@ -409,17 +416,19 @@ async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
     snapshot = await ctx.deps.signals_cache.get(ctx.tenant)
     if params.include_customers:
         snapshot = snapshot.including_customers()
-    return SignalsShown.of(snapshot, await _read_problems(ctx), can_use_uids=_can_use_uids(ctx))
+    problems = await _read_problems(ctx, check_channels=params.check_channels)
+    return SignalsShown.of(snapshot, problems, can_use_uids=_can_use_uids(ctx))
 
 
-async def _read_problems(ctx: Context) -> ProblemSummary:
+async def _read_problems(ctx: Context, *, check_channels: bool) -> ProblemSummary:
     """Return the open problems, or an incomplete summary if the query fails or is slow.
 
     The query is slowest in a large outage, and must not hide the other signals then. After a timeout, it keeps running
     and fills the cache.
     """
+    cache = ctx.deps.checked_problems_cache if check_channels else ctx.deps.problems_cache
     try:
         async with asyncio.timeout(PROBLEMS_SECONDS):
-            return await ctx.deps.problems_cache.get(ctx.tenant)
+            return await cache.get(ctx.tenant)
     except (StoreUnavailable, TimeoutError):
         return ProblemSummary((), is_complete=False)

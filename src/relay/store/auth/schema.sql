@@ -80,6 +80,8 @@ alter table keys add constraint keys_scopes_check check (
 create unique index keys_name on keys (tenant, name) where revoked_at is null;
 create index keys_page on keys (tenant, id) where revoked_at is null;
 create index keys_source on keys (source_id);
+-- The keys that a notice may warn of.
+create index keys_expiring on keys (expires_at) where revoked_at is null and expires_at is not null;
 
 -- Counters of the changes to what gateways cache. An append compares them with its gateway's, and starts again if that
 -- cache is outdated.

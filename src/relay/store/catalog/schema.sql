@@ -35,7 +35,8 @@ create trigger schemas_logged after insert or update or delete on schemas
     for each row execute function log_cache_change();
 create trigger schemas_truncated after truncate on schemas execute function log_cache_change();
 
--- Each producer's latest run of events that failed their schema or lacked channels. A tenant keeps 100 rows.
+-- Each producer's latest run of events that failed their schema, lacked channels or had an expired key.
+-- A tenant keeps 100 rows.
 create table producer_errors (
     tenant text not null,
     producer text not null,

@@ -115,6 +115,7 @@ class SignalStore:
         self._deadlines = deadlines
         self.attempts = AttemptStatsStore(database)
         self.problems = ProblemReader(database)
+        self.checked_problems = ProblemReader(database, checks_channels=True)
         self.customers = CustomerHealthReader(database)
 
     async def read(self, tenant: str) -> SignalsSnapshot:

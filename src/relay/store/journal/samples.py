@@ -46,11 +46,13 @@ class Samples:
         """Return event types by receipt."""
         return {row["id"]: row["type"] for row in await self._database.fetch("sample_of_source", tenant, source, limit)}
 
-    async def of_types(self, pairs: Sequence[tuple[str, str]], limit: int) -> dict[tuple[str, str], list[UUID]]:
+    async def of_types(
+        self, pairs: Sequence[tuple[str, str]], limit: int, before: datetime | None = None
+    ) -> dict[tuple[str, str], list[UUID]]:
         """Return up to `limit` receipts for each pair of a tenant and a type."""
         tenants, types = [tenant for tenant, _ in pairs], [event_type for _, event_type in pairs]
         found: dict[tuple[str, str], list[UUID]] = {}
-        for row in await self._database.fetch("sample_of_types", tenants, types, limit):
+        for row in await self._database.fetch("sample_of_types", tenants, types, limit, before):
             found.setdefault((row["tenant"], row["type"]), []).append(row["id"])
         return found
 

@@ -8,12 +8,14 @@ where r.tenant <= $1 and r.tenant >= $1 and r.void_at is null
 order by r.tenant desc, r.id desc limit $2;
 
 -- name: sample_of_types
--- parameters: tenants text[], types text[], limit for each pair
+-- parameters: tenants text[], types text[], limit for each pair, before timestamptz or null
 -- index: receipts_type
 select r.id, r.tenant, r.type from unnest($1::text[], $2::text[]) as w (tenant, type)
 cross join lateral (
     select r0.id, r0.tenant, r0.type, r0.void_at from receipts r0
-    where type_key(r0.tenant, r0.type) = type_key(w.tenant, w.type) order by time_slot(r0.id) desc limit $3
+    where type_key(r0.tenant, r0.type) = type_key(w.tenant, w.type)
+      and time_slot(r0.id) < coalesce(time_slot(first_id_at($4::timestamptz)), '\xffffffffff')
+    order by time_slot(r0.id) desc limit $3
 ) r
 where r.tenant = w.tenant and r.type = w.type and r.void_at is null
 order by r.id desc;

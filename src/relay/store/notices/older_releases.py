@@ -1,13 +1,14 @@
 """Read and write a notice recipient's memory in the stored form that earlier releases also use.
 
 The memory holds a report for each problem that the recipient was notified of. A report is open until its problem ends.
-Its key is a topic, and for some topics a colon and the subject's ID. The stored form differs in three ways:
+Its key is a topic, and for some topics a colon and the subject's ID. The stored form differs in four ways:
 
 - The columns `reported` and `reported_dead_letters` repeat the open reports about endpoints and dead letters, and
   override the memory.
 - The kinds that 0.6.0 added are under the key `newer_reports`.
 - The reports about sources without a handler are under `handler_reports`, because 0.6.0 would forget them at every
   check.
+- One-time reports and the one about expired keys are under `added_reports`, which 0.7.0 does not read.
 """
 
 from __future__ import annotations
@@ -50,7 +51,11 @@ def stored_form(memory: Memory) -> dict[str, object]:
     stored = asdict(memory)
     newer = {key: stored["reports"].pop(key) for key in (Topic.PRODUCERS, Topic.SNAPSHOT) if key in memory.reports}
     handlers = {key: stored["reports"].pop(key) for key in memory.reports if key.startswith(f"{Topic.UNROUTED}:")}
-    return stored | {"newer_reports": newer, "handler_reports": handlers}
+    added = {}
+    for key, report in memory.reports.items():
+        if report.is_one_time or key == Topic.EXPIRED_KEYS:
+            added[key] = stored["reports"].pop(key)
+    return stored | {"newer_reports": newer, "handler_reports": handlers, "added_reports": added}
 
 
 def write_memory(memory: Memory) -> tuple[Reported, Reported]:

@@ -19,8 +19,10 @@ from relay.domain.delivery.backoff import RetryPolicy, remaining_delays
 from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, with_vendor_policy
 from relay.domain.notices.changes import MEMORY_TIME
 from relay.domain.notices.problems import BACKLOG_AGE, BACKLOG_WINDOW
-from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedTenant
+from relay.domain.notices.subjects import MAX_COUNTED, Affected, WatchedEndpoint, WatchedTenant
 from relay.store.db.database import Database
+
+_MAX_UNNOTIFIED = 5_000
 
 _WATCH_BATCH = 500
 """The most subjects in one statement. An organization can have one for each of its customers."""
@@ -75,14 +77,25 @@ class ProblemStore:
                 )
         return tenants
 
+    async def unnotified(self, max_age: timedelta | None, *, sends_email: bool) -> dict[str, list[WatchedEndpoint]]:
+        """Return the disabled endpoints whose customers could not be notified, by organization."""
+        found: dict[str, list[WatchedEndpoint]] = {}
+        for row in await self._database.fetch("find_unnotified_endpoints", max_age, sends_email, _MAX_UNNOTIFIED):
+            found.setdefault(row["organization"], []).append(msgspec.json.decode(row["endpoint"], type=WatchedEndpoint))
+        return found
+
     async def operators(self) -> list[str]:
         """Return the tenants that get the notices about the disk and the backups."""
         return list(await self._database.fetch_value("operators_tenants"))
 
-    async def count_deliveries(self, endpoints: Sequence[UUID], retry: RetryPolicy) -> dict[UUID, Affected]:
-        rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED)
+    async def count_deliveries(
+        self, endpoints: Sequence[UUID], retry: RetryPolicy, retention: timedelta
+    ) -> dict[UUID, Affected]:
+        rows = await self._database.fetch("count_affected_deliveries", list(endpoints), MAX_COUNTED, retention)
         return {
-            row["id"]: Affected(row["waiting"], row["dead"], _retries_until(row, retry), row["expires_at"])
+            row["id"]: Affected(
+                row["waiting"], row["dead"], _retries_until(row, retry), row["expires_at"], row["skipped_expire_at"]
+            )
             for row in rows
         }
 

@@ -37,6 +37,12 @@ select jsonb_build_object(
         cross join lateral (select s0 as whole, s0.name, s0.removed_at from sources s0 where s0.id = v.id offset 0) s
         where s.removed_at is null and source_owner(s.whole) = t.id order by s.name),
     'producers', case when t.parent is null then failing_producers(t.id) else '[]' end,
+    'expired_keys', case when t.parent is null then producers_failing_for(t.id, '{key_expired}') else '[]' end,
+    'expiring_keys', array(select to_jsonb(k) from expiring_keys() k where t.parent is null and k.tenant = t.id
+                           order by k.expires_at limit 100),
+    'missed_types', coalesce((select c.missed_types from channel_checks c
+                              where t.parent is null and c.tenant = t.id
+                                and c.channels = (t.whole).endpoint_defaults -> 'channels'), '[]'),
     'unrouted_types', array(
         select l.type from (select r.type, r.unrouted_at from receipts r
                             where r.tenant = t.id and r.unrouted_at is not null and t.parent is null
@@ -50,6 +56,22 @@ from unnest($1::text[]) as w (id)
 cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.id offset 0) t
 left join subjects x on x.viewer = t.id;
 
+-- name: find_unnotified_endpoints
+-- parameters: maximum age interval or null, whether emails can be sent, limit
+-- index: disabled_periods_open, endpoints_pkey, tenants_pkey
+-- Return the customers' endpoints that Relay disabled without being able to notify them, newest first.
+select t.parent as organization, jsonb_build_object(
+    'id', e.id, 'name', e.name, 'tenant', e.tenant, 'url', e.url, 'description', e.description, 'customer', t.name,
+    'customer_uid', t.uid, 'is_active', false, 'disabled_at', p.disabled_at,
+    'failing_since', unhealthy_since(s), 'last_error', s.last_error)::text as endpoint
+from disabled_periods p
+cross join lateral (select * from endpoints e0 where e0.id = p.endpoint_id and e0.removed_at is null offset 0) e
+cross join lateral (select t0 as whole, t0.* from tenants t0 where t0.id = e.tenant offset 0) t
+cross join lateral state_of(e.id) s
+where p.enabled_at is null and p.cause <> 'manual' and coalesce(p.disabled_at > now() - $1::interval, true)
+  and t.parent is not null and t.removed_at is null and not hears_of_disabling(t.whole, p, $2)
+order by p.disabled_at desc limit $3;
+
 -- name: operators_tenants
 -- parameters:
 -- index: keys_page or keys_name
@@ -58,7 +80,7 @@ select coalesce(array_agg(distinct k.tenant), '{acct_default}') from keys k
 where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) and 'operator' = any (k.scopes);
 
 -- name: count_affected_deliveries
--- parameters: endpoints uuid[], limit
+-- parameters: endpoints uuid[], limit, events' retention interval
 -- index: deliveries_leased
 -- Count each endpoint's waiting deliveries and dead letters, up to the limit. Add what decides the retries of its oldest
 -- failing event.
@@ -73,9 +95,14 @@ select v.id, (
         select from deliveries d where d.endpoint_id = v.id and d.status = 'dead' and d.discarded_at is null limit $2
     ) l
 ) as dead, e.retry::text, f.since as failing_since, is_vendor_event(f.journal_day, f.receipt_id) as is_vendor_event,
-f.next_attempt, f.due_at, now() as checked_at, f.since + e.max_age_seconds * interval '1 second' as expires_at
+f.next_attempt, f.due_at, now() as checked_at, f.since + e.max_age_seconds * interval '1 second' as expires_at, (
+    select p.disabled_at + least($3::interval, interval '1 second' * (
+        select coalesce(t.payload_retention_seconds, (select o.payload_retention_seconds from tenants o where o.id = t.parent))
+        from tenants t where t.id = e.tenant))
+    from disabled_periods p where p.endpoint_id = v.id and p.enabled_at is null and p.skips
+) as skipped_expire_at
 from unnest($1::uuid[]) as v (id)
-left join lateral (select e0.retry, e0.max_age_seconds from endpoints e0 where e0.id = v.id offset 0) e on true
+left join lateral (select e0.tenant, e0.retry, e0.max_age_seconds from endpoints e0 where e0.id = v.id offset 0) e on true
 left join lateral jsonb_to_record(oldest_failing_event(v.id))
     as f (since timestamptz, journal_day date, receipt_id uuid, next_attempt integer, due_at timestamptz) on true;
 

@@ -44,7 +44,8 @@ select jsonb_build_object(
     'notify_after_seconds', coalesce(t.notify_after_seconds, o.notify_after_seconds),
     'held_at', coalesce((select h.held_at from email_holds h where h.tenant = o.id), 'epoch'),
     'stored_memory', coalesce(jsonb_set(r.memory, '{reports}', (r.memory -> 'reports') || (r.memory -> 'newer_reports')
-                                                               || coalesce(r.memory -> 'handler_reports', '{}')),
+                                                               || coalesce(r.memory -> 'handler_reports', '{}')
+                                                               || coalesce(r.memory -> 'added_reports', '{}')),
                               r.memory, '{}'),
     'arrived', array(
         select d.receipt_id from unnest(deliveries_of(array(

@@ -32,3 +32,11 @@ create table email_holds (
     tenant text primary key,
     held_at timestamptz not null
 );
+
+-- The last search for event types that lack an organization's default channels. It is too slow for every overview.
+create table channel_checks (
+    tenant text primary key,
+    checked_at timestamptz not null,
+    channels jsonb not null,  -- The default channels at that time.
+    missed_types jsonb not null default '[]'  -- An array of relay.domain.notices.rejections.MissedType.
+);

@@ -5,6 +5,7 @@ In this module, a subject is an endpoint or a source that may have a problem.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 from uuid import UUID
 
@@ -14,6 +15,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.notices.problems import BACKLOG_AGE
 from relay.domain.notices.summary import ProblemSummary, summarize
 from relay.store.db.database import Database
+from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore
 
 MAX_SUBJECTS = 500
@@ -28,22 +30,31 @@ _ANY_AGE = timedelta(days=36_500)
 
 
 class ProblemReader:
-    """Lists the problems that notices would report, without changing anything."""
+    """Lists the problems that notices would report, without changing anything.
 
-    def __init__(self, database: Database) -> None:
+    With `checks_channels`, it searches for types without a default channel, instead of using the last search's result.
+    """
+
+    def __init__(self, database: Database, *, checks_channels: bool = False) -> None:
+        self._checks_channels = checks_channels
         self._database = database
 
     async def read(self, tenant: str | None) -> ProblemSummary:
         """Return the problems that a tenant can fix, or those of all top-level tenants. Raises `StoreUnavailable`."""
         rows = await self._find_subjects(tenant)
-        if not rows:
+        missed = await ChannelChecks(self._database).check_now(tenant) if self._checks_channels else {}
+        if not rows and not missed:
             return ProblemSummary((), is_complete=True)
         subjects: dict[str, list[UUID]] = {row["tenant"]: [] for row in rows}
+        subjects |= {organization: [] for organization in missed}
         for row in rows:
             if row["subject"] is not None:
                 subjects[row["tenant"]].append(row["subject"])
         tenants = await ProblemStore(self._database).watch(subjects)
-        return summarize(tenants.values(), rows[0]["at"], is_complete=len(rows) <= MAX_SUBJECTS)
+        for organization, types in missed.items():
+            tenants[organization] = replace(tenants[organization], missed_types=tuple(types))
+        now = rows[0]["at"] if rows else await self._database.fetch_value("read_transaction_time")
+        return summarize(tenants.values(), now, is_complete=len(rows) <= MAX_SUBJECTS)
 
     async def _find_subjects(self, tenant: str | None) -> list[asyncpg.Record]:
         """Return rows of `tenant`, `subject` and the current time, `at`. A null subject stands for the tenant itself.

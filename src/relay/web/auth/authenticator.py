@@ -16,7 +16,7 @@ from uuid import UUID
 from msgspec import Struct, structs
 
 from relay.domain.auth.credential_set import CredentialSet
-from relay.domain.auth.credentials import PresentedCredentials, Source, User
+from relay.domain.auth.credentials import Key, PresentedCredentials, Source, User
 from relay.domain.auth.portal import PortalSession
 from relay.domain.auth.references import names_tenant
 from relay.domain.auth.secret import Secret
@@ -96,6 +96,8 @@ class Authenticator:
     ) -> None:
         self.credential_cache = credential_cache
         self.customers = customers
+        self.on_expired_producer: Callable[[Key], None] = lambda _: None
+        """Called when a team's expired key tries to publish."""
         self._portal_sessions = portal_sessions
         self._signers = signers
         self._runtime = runtime
@@ -103,7 +105,7 @@ class Authenticator:
     async def authenticate(
         self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody
     ) -> Authenticated:
-        """Authenticate a request against cached credentials. Raises `ProblemError` on failure.
+        """Authenticate a request to publish against cached credentials. Raises `ProblemError` on failure.
 
         The cache may still contain a revoked credential. Before writing anything, check that the returned
         `Caller.version` is current. `read_body` is called only to verify a signature.
@@ -118,9 +120,14 @@ class Authenticator:
                 cached = self.credential_cache.anonymous() if origin.may_be_anonymous(headers) else None
             if cached is not None:
                 return Authenticated(await self._in_requested_tenant(cached, headers) if TENANT in headers else cached)
-        return await self._authenticate(
-            await self.credential_cache.cached(), PresentedCredentials(bearer, None, subjects), headers, read_body
-        )
+        presented = PresentedCredentials(bearer, None, subjects)
+        try:
+            return await self._authenticate(await self.credential_cache.cached(), presented, headers, read_body)
+        except ProblemError:
+            credentials = await self.credential_cache.cached()
+            if bearer is not None and (key := credentials.expired_producer(bearer, self._runtime.monotonic())):
+                self.on_expired_producer(key)
+            raise
 
     async def authenticate_fresh(
         self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody

@@ -91,6 +91,12 @@ class Caller(Struct, frozen=True):
         return self.home or self.tenant
 
     @property
+    def team(self) -> str | None:
+        """The top-level tenant that hears of this caller's failed events, or None for a customer's own credential."""
+        owner = self.organization or self.tenant
+        return None if self.home is None and owner != self.tenant else owner
+
+    @property
     def own_source(self) -> str:
         """The name of the credential's source, without the prefix that it can get when it acts for a customer."""
         return self.source.removeprefix(ORGANIZATION_SOURCE_PREFIX)

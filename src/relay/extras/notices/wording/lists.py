@@ -152,6 +152,10 @@ _NOT_RECOVERED = (
     "A recovery leaves out the events that failed or were skipped because a user disabled it. "
     "Send those with `relay events resend`."
 )
+_UNNOTIFIED = (
+    "Relay could not notify the customer, so please do. It has no notification address, or its notice did not arrive. "
+    "You get no reminder. `relay endpoints list --tenant '*'` shows every endpoint's state."
+)
 _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
 
 
@@ -182,16 +186,29 @@ def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Af
     shown = entries[: len(blocks)]
     default_advice = wording.for_customer if reader.is_customer else wording.advice
     advice = list(dict.fromkeys(entry.advice or default_advice for entry in shown))
+    has_unnotified = any(item.report.is_one_time for item in items)
+    if has_unnotified:
+        advice.append(_UNNOTIFIED)
     if any(entry.uid and entry.command for entry in shown):
         advice.append("Run commands with the organization's key.")
     if len(items) == 1:
         subject = f"A {noun}" if reader.is_customer else f"{noun.capitalize()} {entries[0].name}"
         return reader.notice(kind, f"{subject} {wording.one}", *blocks, *advice, url=entries[0].url)
     if omitted := len(items) - len(blocks):
-        blocks.append(f"And {omitted:,} more.")
+        owners = _name_customers(reader, items[len(blocks) :]) if has_unnotified else ""
+        blocks.append(f"And {omitted:,} more, of {owners}." if owners else f"And {omitted:,} more.")
     has_customers = any(_tenant_of(item) != reader.tenant for item in items)
     url = reader.link("customers" if has_customers else wording.page)
     return reader.notice(kind, f"{len(items):,} {noun}s {wording.several}", *blocks, *advice, url=url)
+
+
+def _name_customers(reader: Reader, items: Sequence[Item]) -> str:
+    names = []
+    for item in items:
+        subject = item.finding.subject
+        if isinstance(subject, WatchedEndpoint) and subject.customer is not None:
+            names.append(uid_or(subject.customer, subject.customer_uid))
+    return reader.names(list(dict.fromkeys(names)), by_customer=True)
 
 
 def _tenant_of(item: Item) -> str:
@@ -357,6 +374,9 @@ def _outlook(item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Itera
         yield "A dead letter blocks later events until you resend or discard it."
     if item.kind is Kind.ENDPOINT_DISABLED:
         yield "Nothing is being retried."
+        if (expire_at := affected.skipped_expire_at) is not None:
+            verb = "start" if item.report.sent_at < expire_at else "started"
+            yield f"Its skipped events {verb} to expire at {minute(expire_at)}."
     elif item.kind in (Kind.ENDPOINT_FAILING, Kind.EVENT_FAILING, Kind.BACKLOG_GROWING):
         if affected.retries_until is not None:
             yield _describe_retries(affected.retries_until, affected.expires_at, now=item.report.sent_at)
@@ -386,7 +406,9 @@ def _describe_counts(affected: Affected) -> str:
         counts.append(count(affected.waiting, "waiting event"))
     if affected.dead:
         counts.append(count(affected.dead, "dead letter"))
-    return f"It has {' and '.join(counts)}." if counts else "It has no undelivered events."
+    if counts:
+        return f"It has {' and '.join(counts)}."
+    return "It skips new events." if affected.skipped_expire_at else "It has no undelivered events."
 
 
 def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:

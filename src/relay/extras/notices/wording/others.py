@@ -9,23 +9,26 @@ organization's customers fail at once. `by_customer=True` quotes a name as untru
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.notices.changes import Item
 from relay.domain.notices.notice import Kind, Notice
-from relay.domain.notices.rejections import FailingProducer, ProducerError
+from relay.domain.notices.problems import Topic
+from relay.domain.notices.rejections import ExpiringKey, FailingProducer, MissedType, ProducerError
 from relay.domain.notices.subjects import Installation
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.extras.notices.wording.reader import Reader, count, minute, one_line, since_option
 from relay.wording import backups, disk, no_customer, snapshots
-from relay.wording.problems import FORGOTTEN_CHANNELS
+from relay.wording.problems import EXPIRED_KEY, FORGOTTEN_CHANNELS, MISSED_TYPE, REPLACE_KEY
 from relay.wording.signals import format_seconds, suggest_remedy
 
 _MAX_FACTS_LENGTH = 900
 _MAX_PRODUCERS = 3
+_MAX_LISTED = 8
 _PRODUCER_ADVICE = {
     ProducerError.SCHEMA: (
         "Relay responds with 422, and does not store or retry these events. Fix the producer or the schema, then have "
@@ -34,6 +37,7 @@ _PRODUCER_ADVICE = {
     ProducerError.NO_CHANNELS: (
         f"Every matching endpoint has channels, so these events reached no endpoint. {FORGOTTEN_CHANNELS}"
     ),
+    ProducerError.KEY_EXPIRED: EXPIRED_KEY,
 }
 
 _DETECTION_MARGIN = timedelta(hours=1)
@@ -102,7 +106,11 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
     """Write the notice about producers whose events keep failing. If there are none, say that the problem ended."""
     if not producers:
         text = "No event has failed for a while. Check that the producers have sent the failed events again."
-        return reader.notice(item.kind, "Producers' events no longer fail", text, url=reader.link(""))
+        headline = "Producers' events no longer fail"
+        if item.finding.key == Topic.EXPIRED_KEYS:
+            headline = "Producers no longer use an expired key"
+            text = "Check that they have published the rejected events again."
+        return reader.notice(item.kind, headline, text, url=reader.link(""))
     listed = sorted(producers, key=lambda producer: producer.first_at, reverse=True)[:_MAX_PRODUCERS]
     facts = [_describe_producer(reader, producer) for producer in listed]
     if omitted := len(producers) - len(listed):
@@ -116,12 +124,47 @@ def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProdu
 
 def _describe_producer(reader: Reader, producer: FailingProducer) -> str:
     name, since = reader.name(producer.name, by_customer=True), minute(producer.first_at)
+    if producer.cause is ProducerError.KEY_EXPIRED:
+        return f"{name} has expired. Relay has rejected {count(producer.count, 'request')} with 401 since {since}."
     latest = reader.name(producer.event_type, by_customer=False)
     if producer.cause is ProducerError.NO_CHANNELS:
         events = count(producer.count, "event")
         return f"{name}: {events} had no channels since {since}. The latest has the type {latest}."
     violations = count(producer.count, "schema violation")
     return f"{name}: {violations} since {since}, including retries. The latest has the type {latest}."
+
+
+def write_missed_types(reader: Reader, types: Sequence[MissedType]) -> Notice:
+    first = types[0]
+    facts = []
+    for missed in types:
+        event_type = reader.name(missed.event_type, by_customer=False)
+        producer = reader.name(missed.producer, by_customer=True)
+        facts.append(f"{event_type} from {producer}, since {minute(missed.since)} or earlier.")
+    return reader.notice(
+        Kind.PRODUCER_FAILING,
+        "Events are published without the default channel",
+        f"Subscribed endpoints on {reader.names(first.channels, by_customer=False)} miss these types:",
+        _first_lines(facts),
+        f"{MISSED_TYPE}\n{reader.command(shlex.join(['events', 'list', '--type', first.event_type]))}",
+        url=reader.link("events", type=first.event_type),
+    )
+
+
+def write_expiring_keys(reader: Reader, keys: Sequence[ExpiringKey]) -> Notice:
+    facts = []
+    for key in keys:
+        facts.append(f"{reader.name(key.name, by_customer=True)} is in use, and expires at {minute(key.expires_at)}.")
+    headline = "An API key expires soon" if len(keys) == 1 else f"{len(keys)} API keys expire soon"
+    advice = f"{REPLACE_KEY} You get no reminder.\n{reader.command('keys list')}"
+    return reader.notice(Kind.KEY_EXPIRING, headline, _first_lines(facts), advice, url=reader.link("settings/keys"))
+
+
+def _first_lines(lines: Sequence[str]) -> str:
+    shown = list(lines[:_MAX_LISTED])
+    if omitted := len(lines) - len(shown):
+        shown.append(f"And {omitted:,} more. See `relay doctor`.")
+    return "\n".join(shown)
 
 
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:

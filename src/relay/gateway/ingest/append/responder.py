@@ -109,8 +109,8 @@ class Responder:
             if not member.lacks_channels:
                 continue
             event = member.event.envelope
-            owner = member.submission.caller.organization or event.tenant
-            self._producers.record(ProducerErrors(owner, event.source, ProducerError.NO_CHANNELS, event.type, 1))
+            if team := member.submission.caller.team:
+                self._producers.record(ProducerErrors(team, event.source, ProducerError.NO_CHANNELS, event.type, 1))
             if now - self._warned_at >= _WARNING_INTERVAL_SECONDS:
                 self._warned_at = now
                 fields = {"tenant": event.tenant, "event_type": event.type, "event_id": event.event_id}

@@ -6,11 +6,11 @@ here.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from msgspec import structs
 
-from relay.domain.auth.credentials import Scope
+from relay.domain.auth.credentials import Key, Scope
 from relay.domain.auth.references import uid_first
 from relay.domain.auth.signed_requests import derived_idempotency_key, unsigned_parts_fingerprint
 from relay.domain.auth.tenants import Customer
@@ -49,6 +49,9 @@ class IngestAuth:
     @property
     def credential_cache(self) -> CredentialCache:
         return self._authenticator.credential_cache
+
+    def report_expired_keys(self, listener: Callable[[Key], None]) -> None:
+        self._authenticator.on_expired_producer = listener
 
     async def authenticate(
         self, peer: Peer | None, headers: Headers, request_body: RequestBody, body_reader: BodyReader

@@ -1,11 +1,12 @@
 -- Return whether a series has too many errors to be strays.
 create or replace function has_many_errors(p producer_errors) returns boolean language sql immutable as $$
-    select p.events >= case when p.last_at - p.first_at > interval '1 day' then 3 else 5 end
+    select p.events >= case when p.cause = 'key_expired' then 1 when p.last_at - p.first_at > interval '1 day' then 3 else 5 end
 $$;
 
 -- Return whether a series has ended. That takes 26 quiet hours, so that a nightly job does not seem fixed by day.
 --
 -- Once an event of the type has succeeded, ten times the errors' average interval is enough, but at least an hour.
+-- For an expired key, the use of a new key that can publish counts as that success.
 create or replace function have_errors_ended(p producer_errors) returns boolean language plpgsql stable as $$
 declare
     quiet interval := now() - p.last_at;
@@ -14,6 +15,9 @@ begin
         return true;
     elsif not has_many_errors(p) or quiet < interval '1 hour' or quiet < (p.last_at - p.first_at) * 10 / p.events then
         return false;
+    elsif p.cause = 'key_expired' then
+        return exists (select from keys k where k.tenant = p.tenant and k.revoked_at is null and k.created_at > p.first_at
+                                            and k.last_used_at > p.last_at and k.scopes && '{ingest,admin,operator}');
     end if;
     return has_accepted_events(p.tenant, p.producer, p.event_type, p.last_at, now(), 1);
 end $$;
@@ -23,12 +27,17 @@ create or replace function is_failing_producer(p producer_errors) returns boolea
 $$;
 
 -- Return a top-level tenant's failing producers, as an array of relay.domain.notices.rejections.FailingProducer.
-create or replace function failing_producers(p_tenant text) returns jsonb language sql stable as $$
+create or replace function producers_failing_for(p_tenant text, p_causes text[]) returns jsonb language sql stable as $$
     select coalesce(jsonb_agg(jsonb_build_object(
         'id', left(encode(sha256(convert_to(concat_ws(' ', p.tenant, p.cause, p.producer), 'UTF8')), 'hex'), 32)::uuid,
         'name', p.producer, 'cause', p.cause, 'event_type', p.event_type, 'count', p.events,
         'first_at', p.first_at, 'last_at', p.last_at) order by p.producer, p.cause), '[]')
-    from producer_errors p where p.tenant = p_tenant and is_failing_producer(p)
+    from producer_errors p where p.tenant = p_tenant and p.cause = any (p_causes) and is_failing_producer(p)
+$$;
+
+-- Return those whose events are at fault. 0.7.0 also calls this, and fails on any other cause.
+create or replace function failing_producers(p_tenant text) returns jsonb language sql stable as $$
+    select producers_failing_for(p_tenant, '{schema,no_channels}')
 $$;
 
 -- Add errors to a producer's series, or start one. A tenant keeps 100 series, and strays are evicted first.

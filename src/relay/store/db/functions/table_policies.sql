@@ -83,6 +83,7 @@ language sql immutable as $$
         ('recent_attempts',       'age',    null,     'keep',     'stay',    null),
         ('customer_totals',       'unused', null,     'keep',     'stay',    null),
         ('producer_errors',       'latest', null,     'keep',     'stay',    null),
+        ('channel_checks',        'latest', null,     'keep',     'stay',    null),
         ('limited_backlogs',      'unused', null,     'endpoint', 'stay',    null),
         ('open_receipt_days',     'age',    null,     'last',     'stay',    null),
         ('dead_letters_noted',    'unused', null,     'last',     'stay',    null),

@@ -28,4 +28,8 @@ returns table (tenant text, subject uuid) language sql stable as $$
     select u.tenant, null from unrouted u where u.at > now() - p_max_age
     union
     select p.tenant, null from producer_errors p where is_failing_producer(p)
+    union
+    select k.tenant, null from expiring_keys() k
+    union
+    select c.tenant, null from channel_checks c where c.missed_types <> '[]'
 $$;

@@ -8,11 +8,13 @@ declare
     is_own boolean := e.tenant = p_viewer.id;
     s endpoint_state;
     only_retries boolean;
+    one_new_event boolean;
     failing_event jsonb := case when is_own then oldest_failing_event(e.id) end;
     backlog jsonb := case when p_viewer.kind <> 'customer' then endpoint_backlog(e.id, p_backlog_age, p_window) end;
 begin
     select * into s from state_of(e.id);
     only_retries := fails_only_retries(s);
+    one_new_event := not only_retries and fails_few_events(s, 1);
     if failing_event is not null then
         failing_event := failing_event || jsonb_build_object('failure', delivery_failure((failing_event ->> 'id')::uuid));
     end if;
@@ -30,7 +32,8 @@ begin
                                then greatest(s.failing_since, s.last_failed_at,
                                              case when is_unsent_error(s.last_error) then now() end) end,
         'fails_only_retries', only_retries,
-        'fails_one_new_event', not only_retries and fails_few_events(s, 1),
+        'fails_one_new_event', one_new_event, 'has_dismissed_failures', has_dismissed_failures(s, one_new_event),
+        'backlog_died_at', case when p_viewer.kind <> 'customer' and backlog is null then backlog_died_at(e.id) end,
         'misses_events', e.status = 'disabled' and e.when_disabled = 'skip' or exists (select from oldest_backlog(e.id, 1)),
         'blocked_since', case when e.ordering <> 'none' then blocked_since(e.id) end,
         'disabled_at', (select p.disabled_at from disabled_periods p

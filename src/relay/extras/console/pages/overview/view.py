@@ -407,6 +407,10 @@ def _problem_link(problem: OpenProblemShown) -> Link:
         return Link("View the endpoint", f"{ENDPOINTS}/{problem.subject_id}")
     if problem.cause == ProducerError.SCHEMA:
         return Link("View schemas", "/console/settings/schemas")
+    if problem.cause == ProducerError.KEY_EXPIRED or problem.kind == Kind.KEY_EXPIRING:
+        return Link("View keys", "/console/settings/keys")
+    if problem.cause == ProducerError.NO_DEFAULT_CHANNEL:
+        return Link("View events", f"/console/events?{urlencode({'type': problem.event_type})}")
     if problem.cause == ProducerError.NO_CHANNELS:
         return Link("View events", f"/console/events?{urlencode({'source': problem.name, 'state': 'not_sent'})}")
     return Link("View events", "/console/events")

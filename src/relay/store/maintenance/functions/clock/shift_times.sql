@@ -25,6 +25,8 @@ language sql immutable as $$
         ('portal_usage',       'tenant, quota', '{since}', null),
         ('heartbeats',         'process',       '{reported_at}', null),
         ('disabled_periods',   'endpoint_id, disabled_at', '{disabled_at, enabled_at}', null),
+        ('channel_checks',     'tenant',        '{checked_at}', jsonb_build_object(
+            'missed_types', 'shifted_json(c, t.missed_types)')),
         ('email_holds',        'tenant',        '{held_at}', null),
         ('email_recipients',   'tenant, address', '{last_sent_at, widespread_since, widespread_until}', jsonb_build_object(
             'due_at', 'shifted_end(c, t.due_at, t.last_sent_at, ''1 hour'')',

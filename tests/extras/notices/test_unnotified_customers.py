@@ -1,0 +1,90 @@
+"""An organization hears of a disabled endpoint whose customer Relay cannot notify."""
+
+import json
+from datetime import timedelta
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.extras.notices.smtp import Mailer, SmtpServer
+from relay.extras.notices.wording.reader import minute
+from tests.extras.notices.team import team
+from tests.support.failing import gone
+from tests.support.notices import create_notifier, pass_time
+from tests.support.organizations import create_organization
+from tests.support.servers.mail import SENDER, Inbox
+
+__all__ = ["team"]
+
+DAY = 24 * 60
+
+
+async def disable(team, organization, uid):
+    organization.act_in(uid)
+    await team.harness.create(event_types=["invoice.*"], when_disabled="skip")
+    await team.attempt(gone)
+    organization.act_in()
+
+
+@pytest.mark.parametrize("emails", [[], ["ada@example.org"]], ids=["no address", "no mail server"])
+async def test_first_is_reported_at_once_and_the_next_a_day_later(harness, team, organization, emails):
+    await team.subscribe()
+    await harness.send("PATCH", "/v1/tenants/ada", {"notification_emails": emails})
+    await disable(team, organization, "ada")
+    assert await team.hear() == ["chat endpoint_disabled"]
+    assert "--tenant ada" in team.notice["text"]
+    await disable(team, organization, "bob")
+    assert await team.hear(60) == []
+    assert await team.hear(DAY) == ["chat endpoint_disabled"]
+    assert '"ada"' not in team.notice["text"]
+    assert await team.hear(3 * DAY) == []
+    # 0.7.0 reads only these parts, and fails on a kind or key that it does not know.
+    memory = json.loads((await harness.sql("select memory::text from email_recipients"))[0][0])
+    assert memory["reports"] | memory["newer_reports"] | memory["handler_reports"] == {}
+
+
+async def test_mail_server_that_stays_down(harness, team, organization):
+    inbox = Inbox()
+    with inbox.serving():
+        mailer = Mailer(SmtpServer.from_url(Secret(inbox.url())), SENDER, "")
+    team.notifiers = [create_notifier(harness, mailer)]
+    await team.subscribe()
+    await harness.send("PATCH", "/v1/tenants/ada", {"notification_emails": ["ada@example.org"]})
+    await disable(team, organization, "ada")
+    assert [await team.hear(), await team.hear(15)] == [[], ["chat endpoint_disabled"]]
+
+
+@pytest.mark.parametrize("arrives", [True, False])
+async def test_customers_own_recipient(harness, team, organization, arrives):
+    await team.subscribe()
+    organization.act_in("ada")
+    await team.subscribe("own")
+    await disable(team, organization, "ada")
+    await team.check()
+    if arrives:
+        assert await team.hear() + await team.hear() == ["own endpoint_disabled"]
+    assert ("chat endpoint_disabled" in await team.hear(15)) is not arrives
+
+
+@pytest.mark.parametrize(("payload_seconds", "days"), [(None, 30), (2 * 86_400, 2)])
+async def test_notice_says_when_skipped_events_expire(harness, team, organization, payload_seconds, days):
+    await team.subscribe()
+    await harness.sql("update tenants set payload_retention_seconds = $1 where id = 'acct_org'", payload_seconds)
+    await disable(team, organization, "ada")
+    await team.hear()
+    ((disabled_at,),) = await harness.sql("select disabled_at from disabled_periods")
+    assert minute(disabled_at + timedelta(days=days)) in team.notice["text"]
+
+
+async def test_upgrade_with_many_long_disabled_customers_gives_one_notice(harness, team):
+    organization = await create_organization(harness, uids=tuple(f"cus_{number}" for number in range(200)))
+    await team.subscribe()
+    for uid in organization.customers:
+        await disable(team, organization, uid)
+    await pass_time(harness, timedelta(days=60))
+    assert await team.hear() == ["chat endpoint_disabled"]
+    assert "200" in team.notice["text"].splitlines()[0]
+    assert len(team.notice["text"]) < 1_900
+    for _ in range(4):
+        team.notifiers = [create_notifier(harness)]  # A restart.
+        assert await team.hear(3 * DAY) + await team.hear() == []
