@@ -77,6 +77,8 @@ class CachedEndpoint:
     vendor: SigningSource | None = None
     # For a handler, this replaces `retry` for its own test events.
     test_retry: RetryPolicy | None = None
+    # Whether it is an ordinary HTTP endpoint, and not a chat or a queue.
+    is_webhook: bool = False
 
     @property
     def ref(self) -> EndpointRef:
@@ -198,6 +200,7 @@ class EndpointCache:
             found.unmarked_period,
             found.vendor,
             found.test_retry if is_webhook else None,
+            is_webhook,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

@@ -19,6 +19,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import StatusRules
 from relay.domain.delivery.shares import CapacityHolder, Shares
 from relay.domain.delivery.vendor_retries import event_policy
+from relay.domain.events.operational import is_notice
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
 
 SMALL_OUTPUT_BYTES = 16 << 10
@@ -88,6 +89,8 @@ class InFlightDelivery:
 
     @property
     def status_rules(self) -> StatusRules:
+        if self.endpoint.is_webhook and is_notice(self.claimed.type, self.claimed.source):
+            return self.endpoint.status_rules.for_notices()
         return self.endpoint.vendor_status_rules if self.has_vendor_retries else self.endpoint.status_rules
 
     @property

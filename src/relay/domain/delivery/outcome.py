@@ -157,6 +157,10 @@ class StatusRules:
     # Whether to retry a delivery that the egress policy blocked, because its vendor will not send the event again.
     retries_blocked: bool = False
 
+    def for_notices(self) -> StatusRules:
+        """Return rules that retry at least every status but 410. A notice's URL often fails with what it reports."""
+        return replace(self, retry_on=RetryOn.ANY) if self.retry_on is RetryOn.TRANSIENT else self
+
 
 DEFAULT_STATUS_RULES = StatusRules()
 
