@@ -79,6 +79,25 @@ async def test_open_breakers_name_tenants_as_failing_endpoints_do(harness, organ
     assert named[0] == named[1]
 
 
+async def test_disabled_endpoint_is_reported_with_its_remedy_and_not_as_a_breaker(harness, organization, transport):
+    disabled = await break_endpoints(harness, organization)
+    await harness.sql("update endpoint_state set breaker = 'open', trips = 1, cooldown_until = now()")
+    cyd = organization.customers["cyd"]
+    await harness.sql("update endpoints set status = 'disabled' where tenant in ('acct_plain', $1)", cyd)
+    key = (await harness.credentials.key("operator")).secret
+    resume = f"`relay endpoints resume {disabled} --tenant {cyd}`"
+
+    through_api, through_database = await doctor(transport, key), await diagnose_traffic(harness.database)
+
+    assert set(re.findall(r"\w+ / \w+", text_of(through_api, "breakers"))) == {"ada / shop", "bob / shop"}
+    assert "breakers" not in levels(through_database)
+    for found in (through_api, through_database):
+        (advice,) = [each.text for each in found if resume in each.text]
+        assert re.findall(r"\w+ / \w+", advice) == ["cyd / shop"]
+    (alone,) = await doctor(transport, organization.secret, endpoint=disabled)
+    assert resume in alone.text
+
+
 async def test_one_endpoint_is_found_by_id_or_name(harness, organization, transport):
     failing = await break_endpoints(harness, organization)
     key = (await harness.credentials.key("read", tenant="acct_org")).secret

@@ -40,16 +40,19 @@ def describe_error(error: str | None) -> str:
 
 
 def group_by_cause(endpoints: Sequence[FailingEndpoint]) -> list[list[FailingEndpoint]]:
-    """Group the endpoints by their last error, largest group first."""
+    """Group the endpoints by their last error, largest group first. Disabled ones get groups of their own."""
     groups = defaultdict(list)
     for endpoint in endpoints:
-        groups[endpoint.last_error].append(endpoint)
+        groups[endpoint.last_error, endpoint.is_disabled].append(endpoint)
     return sorted(groups.values(), key=len, reverse=True)
 
 
 def next_step(endpoint: FailingEndpoint) -> str:
-    command = f"relay deliveries list --endpoint {ids.write(ids.ENDPOINT, endpoint.id)} --tenant {endpoint.tenant}"
-    return f"See the attempts at {endpoint.name} with `{command}`."
+    target = f"{ids.write(ids.ENDPOINT, endpoint.id)} --tenant {endpoint.tenant}"
+    attempts = f"See the attempts at {endpoint.name} with `relay deliveries list --endpoint {target}`."
+    if endpoint.is_disabled:
+        return f"{attempts} It stays disabled until you fix the cause and run `relay endpoints resume {target}`."
+    return attempts
 
 
 def failing_findings(endpoints: Sequence[FailingEndpoint], *, is_complete: bool) -> Findings:
@@ -66,6 +69,7 @@ def _finding(text: str, endpoints: Sequence[FailingEndpoint]) -> Finding:
 
 def _describe(group: Sequence[FailingEndpoint], *, is_complete: bool) -> str:
     names = ", ".join(f"{endpoint.tenant_name} / {endpoint.name}" for endpoint in group[:MAX_NAMED])
-    count = count_of(len(group), "endpoint") if is_complete else f"{len(group):,}+ endpoints"
+    noun = "disabled endpoint" if group[0].is_disabled else "endpoint"
+    count = count_of(len(group), noun) if is_complete else f"{len(group):,}+ {noun}s"
     more = ", …" if len(group) > MAX_NAMED else ""
     return f"{describe_error(group[0].last_error)} at {count}: {names}{more}. {next_step(group[0])}"

@@ -140,7 +140,15 @@ def _activity(counts: CustomersShown) -> CustomerActivity:
 
 
 async def _diagnose_breakers(api: ApiReader, signals: Sequence[SignalsShown]) -> Findings:
-    breakers = [(queue["consumer"], queue["tenant"]) for response in signals for queue in response["open_breakers"]]
+    """Report open circuit breakers. A disabled endpoint's is left out, because sending does not resume by itself."""
+    queues = [queue for response in signals for queue in response["open_breakers"]]
+    breakers: list[tuple[str, str]] = []
+    for queue in queues[:MAX_LISTED]:
+        endpoint = await api.endpoint(queue["endpoint_id"], queue["tenant"])
+        if endpoint is None or endpoint["state"] != "disabled":
+            breakers.append((queue["consumer"], queue["tenant"]))
+        if len(breakers) > backlog.MAX_BREAKERS:
+            break
     names = {tenant: await api.tenant_name(tenant) for _, tenant in breakers[: backlog.MAX_BREAKERS]}
     return backlog.breaker_findings([(endpoint, tenant, names.get(tenant, tenant)) for endpoint, tenant in breakers])
 
@@ -270,6 +278,7 @@ def _as_failing(endpoint: EndpointShown, *, is_outside_list: bool = True) -> Fai
         last_error=endpoint["last_error"],
         failing_since=datetime.fromisoformat(endpoint["failing_since"]),
         is_outside_list=is_outside_list,
+        is_disabled=endpoint["state"] == "disabled",
     )
 
 

@@ -80,6 +80,7 @@ class FailingEndpoint:
     last_error: str | None
     failing_since: datetime
     is_outside_list: bool
+    is_disabled: bool
 
 
 class DatabaseInspector:
@@ -138,9 +139,9 @@ class DatabaseInspector:
         return tuple((row["name"], row["tenant"], row["reason"]) for row in rows)
 
     async def open_breakers(self) -> tuple[tuple[str, str, str], ...]:
-        """Return the name, tenant and tenant's name of endpoints whose circuit breaker is not closed."""
+        """Return the name, tenant and tenant's name of endpoints with an open circuit breaker, unless disabled."""
         rows = await self._database.fetch("open_breakers")
-        return tuple((row["name"], row["tenant"], row["tenant_name"]) for row in rows)
+        return tuple((row["name"], row["tenant"], row["tenant_name"]) for row in rows if not row["is_disabled"])
 
     async def dead_letters(self) -> int:
         """Count the deliveries in the dead-letter queue. Requires a migrated database."""

@@ -83,13 +83,14 @@ order by e.tenant, e.id;
 -- index: endpoint_state_unhealthy, endpoints_pkey, tenants_pkey
 select s.endpoint_id as id, e.name, e.tenant, s.last_error, s.failing_since,
        case when not starts_with(t.uid, 'acct_') then t.uid else t.name end as tenant_name,
-       t.parent is not null as is_outside_list
+       t.parent is not null as is_outside_list, e.status = 'disabled' as is_disabled
 from (
     select s0.endpoint_id, s0.last_error, least(s0.first_failed_at, s0.failing_since) as failing_since
     from endpoint_state s0
 ) s
 cross join lateral (
-    select e0.name, e0.tenant from endpoints e0 where e0.id = s.endpoint_id and e0.removed_at is null offset 0
+    select e0.name, e0.tenant, e0.status from endpoints e0
+    where e0.id = s.endpoint_id and e0.removed_at is null offset 0
 ) e
 cross join lateral (
     select t0.uid, t0.name, t0.parent from tenants t0 where t0.id = e.tenant and t0.removed_at is null offset 0

@@ -199,7 +199,8 @@ left join lateral (
 -- name: open_breakers
 -- parameters:
 -- index: endpoint_state_breaker
-select e.name, e.tenant, (select t.name from tenants t where t.id = e.tenant) as tenant_name
+select e.name, e.tenant, (select t.name from tenants t where t.id = e.tenant) as tenant_name,
+       e.status = 'disabled' as is_disabled
 from endpoint_state s join endpoints e on e.id = s.endpoint_id
 where s.breaker <> 'closed' and e.removed_at is null and not is_customer(e.tenant) order by e.name, e.tenant;
 
