@@ -24,6 +24,11 @@ from relay.web import timestamps
 
 EXAMPLE_ERASURE = "era_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
 
+_CUSTOMERS_LEFT_OUT = (
+    "This erasure leaves out the events of the organization's customers. "
+    "To include them, repeat it in the organization with `?tenant=*`."
+)
+
 
 class ErasureNew(RequestModel):
     """The subject whose events to erase."""
@@ -68,6 +73,7 @@ class ErasureShown(ResponseModel):
     last_error: str | None = Field(
         description="Why the last step failed, if it did. Relay keeps trying.", examples=[None]
     )
+    warnings: list[str] = Field(description="Says so if an organization's customers are left out.", examples=[[]])
 
 
 @command(on_full_disk=True)
@@ -86,7 +92,7 @@ async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = Non
     store = ctx.deps.store(ErasureStore)
     erasure, closed_count = await store.start(ctx.tenant, ctx.new_id(), digest, ctx.author, covers)
     _count_closed(ctx, closed_count)
-    return _show(erasure)
+    return await _show(ctx, erasure)
 
 
 @query()
@@ -94,7 +100,7 @@ async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
     erasure = await ctx.deps.store(ErasureStore).get(ctx.tenant, erasure_id)
     if erasure is None:
         raise not_found("erasure")
-    return _show(erasure)
+    return await _show(ctx, erasure)
 
 
 async def _covered(ctx: Context, reference: str | None) -> str | AllTenants:
@@ -119,7 +125,9 @@ def _count_closed(ctx: Context, closed_count: int) -> None:
         ctx.deps.emit(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed_count))
 
 
-def _show(erasure: Erasure) -> ErasureShown:
+async def _show(ctx: Context, erasure: Erasure) -> ErasureShown:
+    # `covers` is a tenant's ID only if the erasure is limited to that tenant.
+    left_out = await ctx.deps.store(TenantStore).customers(erasure.covers, start=None, ascending=True, limit=1)
     return ErasureShown(
         id=ids.write(ids.ERASURE, erasure.id),
         status="running" if erasure.finished_at is None else "done",
@@ -129,4 +137,5 @@ def _show(erasure: Erasure) -> ErasureShown:
         created_at=timestamps.write(erasure.created_at),
         finished_at=timestamps.write_optional(erasure.finished_at),
         last_error=erasure.last_error,
+        warnings=[_CUSTOMERS_LEFT_OUT] if left_out else [],
     )

@@ -132,6 +132,22 @@ async def test_tenant_parameter_reaches_only_own_customers(harness, organization
     assert [await erased(each) for each in ("bob", "*")] == [1, 2]
 
 
+async def test_erasure_warns_only_if_it_leaves_out_customers(harness, organization):
+    async def count_warnings(query=""):
+        created = (await harness.send("POST", f"/v1/erasures{query}", {"subject": SUBJECT})).json()
+        assert (await harness.get(f"/v1/erasures/{created['id']}")).json()["warnings"] == created["warnings"]
+        return len(created["warnings"])
+
+    assert await count_warnings() == 1
+    assert await count_warnings("?tenant=*") == 0
+    assert await count_warnings("?tenant=ada") == 0
+    organization.act_in("ada")
+    assert await count_warnings() == 0
+    harness.default_headers[:] = [bearer((await harness.credentials.key("operator")).secret)]
+    assert await count_warnings() == 0
+    assert await count_warnings("?tenant=acct_org") == 1
+
+
 async def test_operator_erases_in_the_tenants_that_it_would_list(harness, organization):
     async def erased(tenant, *headers):
         harness.default_headers[:] = [bearer(operator.secret), *headers]
