@@ -13,12 +13,15 @@ from relay.services.credentials.models import KeyCreated, KeyNew, KeyPage, KeySh
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.store.auth.credentials import NoSuchKey, NoSuchPullEndpoint, NoSuchSource, SourceNotBearer
-from relay.store.db.errors import NameTaken
+from relay.store.db.errors import NameTaken, StoreUnavailable
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
 from relay.web.auth.caller import require_scope
 
 _LISTING = paging.Paginator("keys", paging.BY_ID)
+
+MAX_NAMED = 10
+"""How many keys a revocation's warning names. It is a header, whose size proxies limit."""
 
 
 @command()
@@ -91,7 +94,8 @@ async def get_key(ctx: Context, key_id: UUID) -> KeyShown:
 
 
 @command(on_full_disk=True)
-async def revoke_key(ctx: Context, key_id: UUID) -> None:
+async def revoke_key(ctx: Context, key_id: UUID) -> list[str]:
+    """Revoke a key, and return the warnings."""
     try:
         await apply_change(
             ctx,
@@ -101,3 +105,20 @@ async def revoke_key(ctx: Context, key_id: UUID) -> None:
         )
     except NoSuchKey:
         raise not_found("key") from None
+    return await _warn_of_created_keys(ctx, key_id)
+
+
+async def _warn_of_created_keys(ctx: Context, key_id: UUID) -> list[str]:
+    try:
+        created = await ctx.credentials.keys_created_by(ctx.tenant, key_id, limit=MAX_NAMED + 1)
+    except StoreUnavailable:  # The key is revoked, so the request must succeed.
+        return ["Relay could not check whether this key created other keys. Look for them in the audit log."]
+    if not created:
+        return []
+    names = []
+    for created_id, tenant, name in created[:MAX_NAMED]:
+        owner = "" if tenant == ctx.tenant else f" in {tenant}"
+        names.append(f"{name} ({ids.write(ids.KEY, created_id)}{owner})")
+    if len(created) > MAX_NAMED:
+        names.append("and older ones that the audit log lists")
+    return [f"This key created keys that still work: {', '.join(names)}. Revoke any that you no longer trust."]

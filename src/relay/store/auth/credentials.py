@@ -19,7 +19,7 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
-from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, hash_secret
+from relay.domain.auth.credentials import ADMIN_SCOPES, KEY_ACTOR_PREFIX, Proof, Scope, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.store.auth import audit
 from relay.store.auth.versions import bump_credentials, exclude_applies, require_unchanged
@@ -160,6 +160,11 @@ class CredentialStore:
 
     async def key(self, tenant: str, key_id: UUID) -> KeyRow | None:
         return await self.database.fetch_one("get_key", tenant, key_id, into=KeyRow)
+
+    async def keys_created_by(self, tenant: str, key_id: UUID, *, limit: int) -> list[tuple[UUID, str, str]]:
+        """Return the ID, tenant and name of the active keys that a key created, newest first."""
+        rows = await self.database.fetch("keys_created_by", tenant, key_id, KEY_ACTOR_PREFIX, limit)
+        return [(row["id"], row["tenant"], row["name"]) for row in rows]
 
     async def mark_keys_used(self, digests: Sequence[bytes]) -> None:
         """Set `last_used_at` on the keys whose secrets have these hashes. The credentials version stays the same."""

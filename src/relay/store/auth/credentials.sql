@@ -88,6 +88,34 @@ select k.id, k.tenant, k.name, k.scopes, source_name(s.name) as source, k.create
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id = $2 and k.revoked_at is null;
 
+-- name: keys_created_by
+-- parameters: tenant, id, actor prefix, limit
+-- index: keys_pkey, audit_page or audit_of_all
+-- Return the active keys that a key created, newest first. The audit log has only the creator's name, which
+-- an earlier key may have had. A key's entry is written in its transaction, so within minutes of it.
+select k.id, k.tenant, k.name
+from (select c0.* from keys c0 where c0.id = $2 offset 0) creator
+cross join lateral (
+    select creator.tenant as id
+    union select t.id from tenants t where t.parent <> '' and t.parent = creator.tenant and t.removed_at is null
+    union select t.id from tenants t where 'operator' = any (creator.scopes) and t.id > '' and t.removed_at is null
+) reachable
+cross join lateral (
+    select k0.id, k0.tenant, k0.name, k0.created_at from keys k0
+    where k0.tenant = reachable.id and k0.revoked_at is null and (k0.expires_at is null or k0.expires_at > now())
+      and k0.created_at >= creator.created_at
+    offset 0
+) k
+cross join lateral (
+    select a.actor, a.actor_tenant from audit a
+    where a.tenant = k.tenant and a.at between k.created_at and k.created_at + interval '5 minutes'
+      and a.subject = 'key_' || replace(k.id::text, '-', '')
+    order by a.at limit 1
+) creation
+where creator.tenant = $1 and creator.scopes && array['admin', 'operator']
+  and creation.actor = $3 || creator.name and creation.actor_tenant = creator.tenant
+order by k.id desc limit $4;
+
 -- name: mark_keys_used
 -- parameters: sha256s
 -- index: keys_secret_sha256_key

@@ -181,6 +181,14 @@ async def test_a_key_is_revoked(harness: ConsoleHarness, admin: IssuedCredential
     assert (await harness.browser().sign_in(reader.secret)).status == 401
 
 
+async def test_revoking_a_key_names_the_keys_that_it_created(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(KEYS, {"name": "left-behind", "scopes": "admin"})
+    page = await browser.post(f"{KEYS}/key_{admin.id.hex}/revoke")
+    assert (page.status, "left-behind" in page.text) == (200, True)
+    assert (await harness.browser().sign_in(admin.secret)).status == 401
+
+
 async def test_own_key_is_marked_and_revoking_it_signs_out(
     harness: ConsoleHarness, operator: IssuedCredential, admin: IssuedCredential
 ) -> None:

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from fastapi import Path, Query, Response
 
+from relay.gateway.api.removals import WITH_WARNINGS, removed
 from relay.gateway.api.routing import (
     BODY_ERRORS,
     LIST_ERRORS,
@@ -58,12 +59,20 @@ async def get_key(client: ApiClient, key_id: KeyId) -> KeyShown:
 
 
 @router.operation(
-    "revoke_key", "DELETE /keys/{id}", keys.revoke_key.permission, ErrorCode.NOT_FOUND, ErrorCode.LAST_KEY, status=204
+    "revoke_key",
+    "DELETE /keys/{id}",
+    keys.revoke_key.permission,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.LAST_KEY,
+    status=204,
+    responses={204: WITH_WARNINGS},
 )
 async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
-    """Revoke an API key. Its next request is rejected. Events that it already sent are kept."""
-    await keys.revoke_key(client, key_id)
-    return Response(status_code=204)
+    """Revoke an API key. Its next request is rejected. Events that it already sent are kept.
+
+    Keys that it created keep working, and `Relay-Warning` names them.
+    """
+    return removed(await keys.revoke_key(client, key_id))
 
 
 @router.operation(

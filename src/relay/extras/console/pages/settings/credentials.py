@@ -78,7 +78,8 @@ async def create_key(visit: PageVisit) -> Response:
 
 
 async def revoke_key(visit: PageVisit) -> Response:
-    await keys.revoke_key(visit.client, visit.path_id(ids.KEY))
+    if warnings := await keys.revoke_key(visit.client, visit.path_id(ids.KEY)):
+        return visit.page("saved.html", title="Key revoked", warnings=warnings, back=KEYS, omits_sources=True)
     return visit.redirect_with_flash(KEYS, "key_revoked")
 
 
