@@ -33,6 +33,7 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import Envelope
+from relay.domain.events.operational import NOTICE_TYPE, OPERATIONAL_SOURCE
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, TelemetryEvent
 from relay.net import HttpSender, ResolverLimits, SendLimits
@@ -123,6 +124,13 @@ class DispatchHarness:
         receipts = await self.append(self.database, count, *endpoints, payload=payload, tenant=tenant)
         await WakeupSender(self.database).send(endpoints)
         return receipts
+
+    async def notice(self, endpoint: UUID, source: str = OPERATIONAL_SOURCE) -> UUID:
+        """Append an event of the notices' type, without waking the dispatchers."""
+        snapshot = await self.endpoints.snapshot()
+        addition = _addition((endpoint,), PAYLOAD, TENANT, snapshot.partitions[TENANT], NOTICE_TYPE, source)
+        await Journal(self.database, key_retention_seconds=60).append(snapshot.versions, [addition])
+        return addition.envelope.receipt_id
 
     async def append(
         self, database: Database, count: int, *endpoints: UUID, payload: bytes = PAYLOAD, tenant: str = TENANT
@@ -298,15 +306,22 @@ def _sender(policy: EgressPolicy, limits: SendLimits, deliver: Any) -> HttpSende
     return HttpSender(policy=policy, limits=limits, clock=time.monotonic, on_results=deliver)
 
 
-def _addition(endpoints: tuple[UUID, ...], payload: bytes, tenant: str, partition: int) -> NewEvent:
+def _addition(
+    endpoints: tuple[UUID, ...],
+    payload: bytes,
+    tenant: str,
+    partition: int,
+    event_type: str = "order.paid",
+    source: str = "anonymous",
+) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
         event_id=ids.write(ids.EVENT, receipt),
-        type="order.paid",
+        type=event_type,
         schema=None,
         tenant=tenant,
-        source="anonymous",
+        source=source,
         received_at=real_runtime().now(),
         content_type="application/json",
         payload=payload,

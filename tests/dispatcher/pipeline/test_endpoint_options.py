@@ -2,10 +2,13 @@
 
 import ssl
 
+import pytest
+
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import HttpMethod, OAuth2Options, RetryOn, TlsOptions
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
+from relay.transports.interface import Platforms
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
@@ -30,6 +33,44 @@ async def test_status_rules_decide_the_outcome_of_a_redirect(harness):
         found = await first_attempts(harness, server.url(), {}, {"retry_on": RetryOn.ANY}, {"success_statuses": (302,)})
     assert [each.status for each, _ in found] == [DeliveryStatus.DEAD, DeliveryStatus.PENDING, DeliveryStatus.DELIVERED]
     assert [attempt.reason.split()[-1] for _, attempt in found[:2]] == ["/new?key=***"] * 2
+
+
+async def statuses_after_one_attempt(harness, receipts, **options):
+    def count_attempts():
+        return sum(len(each.attempts) for each in harness.emitted(AttemptsRecorded))
+
+    async with harness.dispatching(**options):
+        await harness.until(lambda: count_attempts() >= len(receipts))
+    return [(await harness.delivery(receipt)).status for receipt in receipts]
+
+
+def rejecting(status):
+    return ScriptedServer(responding(b"HTTP/1.1 %d No\r\nContent-Length: 0\r\n\r\n" % status))
+
+
+@pytest.mark.parametrize("status", [302, 404])
+async def test_rejected_notice_is_retried_but_the_endpoints_other_events_are_not(harness, status):
+    with rejecting(status) as server:
+        endpoint = await harness.endpoint(server.url(), retry=LONG_RETRY)
+        imitation = await harness.notice(endpoint, source="anonymous")
+        receipts = [await harness.notice(endpoint), await harness.event(endpoint), imitation]
+        statuses = await statuses_after_one_attempt(harness, receipts)
+    assert statuses == [DeliveryStatus.PENDING, DeliveryStatus.DEAD, DeliveryStatus.DEAD]
+
+
+async def test_notice_is_retried_after_a_410_only_if_its_endpoint_asks(harness):
+    with rejecting(410) as server:
+        plain = await harness.endpoint(server.url(), retry=LONG_RETRY)
+        persistent = await harness.endpoint(server.url(), retry=LONG_RETRY, retry_on=RetryOn.ALL)
+        receipts = [await harness.notice(plain), await harness.notice(persistent)]
+        assert await statuses_after_one_attempt(harness, receipts) == [DeliveryStatus.DEAD, DeliveryStatus.PENDING]
+
+
+async def test_notice_that_a_chat_rejects_is_not_retried(harness):
+    with rejecting(400) as server:
+        receipt = await harness.notice(await harness.chat("slack://T1/B1", secret="TOKEN", retry=LONG_RETRY))
+        statuses = await statuses_after_one_attempt(harness, [receipt], platforms=Platforms(slack=server.url()))
+    assert (statuses, len(server.requests)) == ([DeliveryStatus.DEAD], 1)
 
 
 async def test_delivery_from_outside_the_source_is_dead_lettered_unsent(harness):

@@ -25,7 +25,7 @@ from relay.domain.delivery.outcome import (
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, PlatformStatus, SendResult
 from relay.domain.delivery.results import SERVICE_ERRORS
-from relay.domain.endpoints.config import AckMode
+from relay.domain.endpoints.config import AckMode, RetryOn
 
 NOW = datetime(2026, 11, 30, 8, 49, 37, tzinfo=UTC)
 TRANSPORT_FAILURES = {
@@ -312,3 +312,8 @@ def test_401_without_a_fresh_token_is_retried_and_does_not_open_the_breaker():
     decision = decide_for(401, ErrorClass.OAUTH2_FAILED, retry_after="60")
     assert isinstance(decision.verdict, Retry)
     assert decision.endpoint_feedback.responded
+
+
+@pytest.mark.parametrize(("own", "expected"), [("transient", "any"), ("any", "any"), ("all", "all")])
+def test_notices_retry_at_least_any_status_and_keep_the_other_rules(own, expected):
+    assert StatusRules(RetryOn(own), (302,)).for_notices() == StatusRules(RetryOn(expected), (302,))

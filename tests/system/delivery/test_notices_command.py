@@ -32,6 +32,13 @@ def test_admin_key_adds_a_slack_webhook_and_learns_whether_the_test_arrived(inst
     assert (len(notices["data"]), notices["notify_after_seconds"]) == (1, 300)
 
 
+def test_wrong_url_fails_the_command_although_the_test_is_retried(installation):
+    installation.environment["RELAY_URL"] = installation.up("--single-process").url
+    with scripted(lambda _: (404, {})) as chat:
+        done = installation.run("notices", "add", chat.url)
+    assert (done.returncode, json.loads(done.stdout)["last_result"]) == (1, "failed")
+
+
 def test_guides_script_sends_teams_an_adaptive_card(installation, tmp_path):
     page, script, bodies = "docs/guides/notices.md", tmp_path / "teams.js", []
     script.write_text(block(page, "function handler").text)

@@ -62,6 +62,15 @@ def test_key_is_created_shown_once_and_revoked(secured_relay: tuple[Service, str
     assert shop.run("send", "invoice.paid", stdin=b"{}").returncode == 1
 
 
+def test_revoking_a_key_names_the_keys_that_it_created(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    leaver = admin.run_json("keys", "create", "leaver", "--scope", "admin")
+    theirs = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=leaver["secret"])
+    spare = theirs.run_json("keys", "create", "spare", "--scope", "admin")
+    done = admin.run("keys", "delete", "leaver", "--yes")
+    assert (done.returncode, json.loads(done.stdout)) == (0, {"id": leaver["id"], "revoked": True})
+    assert spare["id"] in only_line(done.stderr)
+
+
 def test_source_is_created_rotated_and_removed(admin: Shell) -> None:
     made = admin.run_json("sources", "create", "billing", "--auth", "bearer", "--auth", "hmac")
     key = admin.run_json("keys", "create", "billing-2", "--scope", "ingest", "--source", "billing")
