@@ -1148,6 +1148,7 @@ class ErasureShown(TypedDict):
     created_at: str
     finished_at: str | None
     last_error: str | None
+    warnings: list[str]
 
 
 class NormalShown(TypedDict):
