@@ -97,8 +97,18 @@ groups:
           summary: The quorum is not confirming journal writes
           description: >-
             For over a minute, {{ $value | humanize }} appends per second have not reached enough servers in time. Their
-            events were not accepted, and senders received 503 journal_quorum.
+            senders received 503 journal_quorum.
           runbook: docs/operations.md#relayquorummissing
+
+      - alert: RelayRedundancyLost
+        expr: max by (installation) (relay_redundancy_lost) > 0
+        for: 2m
+        labels:
+          severity: warn
+        annotations:
+          summary: The database has no spare standby
+          description: Too few standbys are streaming to survive another failure. `relay doctor` shows what to do.
+          runbook: docs/operations.md#relayredundancylost
 
       - alert: RelayDurabilityLowered
         expr: >-

@@ -280,7 +280,7 @@ tests:
               installation: compose
             exp_annotations:
               summary: "The quorum is not confirming journal writes"
-              description: "For over a minute, 200m appends per second have not reached enough servers in time. Their events were not accepted, and senders received 503 journal_quorum."
+              description: "For over a minute, 200m appends per second have not reached enough servers in time. Their senders received 503 journal_quorum."
               runbook: "docs/operations.md#relayquorummissing"
       - alertname: RelayEventsTurnedAway
         eval_time: 8m
@@ -485,6 +485,27 @@ tests:
               summary: Disk space is running low
               description: "New events have 1MiB left on the embedded database's volume. After that, they get 503."
               runbook: "docs/operations.md#relaydisklow"
+
+  - name: a standby that restarts, and then stays away for eight hours
+    interval: 1m
+    input_series:
+      - series: 'relay_redundancy_lost{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '0 1 0x7 1x480 0x9'
+    alert_rule_test:
+      - alertname: RelayRedundancyLost
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: RelayRedundancyLost
+        eval_time: 480m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: The database has no spare standby
+              description: Too few standbys are streaming to survive another failure. `relay doctor` shows what to do.
+              runbook: "docs/operations.md#relayredundancylost"
+      - alertname: RelayRedundancyLost
+        eval_time: 495m
+        exp_alerts: []
 
   - name: a backup that succeeds on a retry, and then backups that keep failing
     interval: 1m

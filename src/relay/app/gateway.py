@@ -31,7 +31,6 @@ from relay.app.installation import (
     database_errors,
     find_installation,
 )
-from relay.app.wiring.backups import monitor_backups
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
@@ -41,6 +40,7 @@ from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.key_usage import record_key_usage
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.protection import monitor_protection
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.service_settings import publish_settings
@@ -68,7 +68,6 @@ from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
-from relay.store.backup.status import BackupStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.listing import DeadLetters
@@ -201,7 +200,7 @@ async def run_gateway(
                 async with (
                     key_usage,
                     monitor_disk(deps.disk, runtime, emit),
-                    monitor_backups(deps.store(BackupStore), runtime, emit),
+                    monitor_protection(deps.database, work.settings.journal_quorum, runtime, emit),
                 ):
                     await _serve(work, gateway, apis, deps, anonymous)
 

@@ -11,6 +11,9 @@ from dataclasses import dataclass
 DURABLE_COMMIT_LEVELS = frozenset({"on", "remote_apply"})
 """The values of `synchronous_commit` that make a commit wait until standbys have flushed it to disk."""
 
+NO_QUORUM = "no_quorum"
+"""The `cause` of lost redundancy while Relay rejects events."""
+
 ANY_CLIENT = "*"
 """The wildcard standby name. It matches any replication client, including one that only archives WAL."""
 
@@ -73,6 +76,30 @@ class ReplicationSettings:
     levels: tuple[str, ...]
     fsync: str
     sees_standbys: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Redundancy:
+    """How many servers must confirm an event, and how many can. Both numbers include the primary.
+
+    The number of listed standbys is no guide, because Patroni removes a missing one from the list.
+    """
+
+    quorum: int = 1
+    servers: int = 1
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether Relay needs standbys, and has none to spare."""
+        return not self.has_quorum or self.servers == self.quorum > 1
+
+    @property
+    def has_quorum(self) -> bool:
+        return self.servers >= self.quorum
+
+    @property
+    def cause(self) -> str:
+        return "no_spare_standby" if self.has_quorum else NO_QUORUM
 
 
 def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:

@@ -16,6 +16,7 @@ GATEWAY = {
     "journal_cannot_write_total",
     "relay_backup_age_seconds",
     "relay_backup_failing",
+    "relay_redundancy_lost",
     "relay_disk_size_bytes",
     "relay_disk_available_bytes",
     "relay_disk_time_left_seconds",

@@ -26,6 +26,7 @@ from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.replication.commit_settings import FSYNC_OFF
 from relay.store.replication.quorum import check_quorum_configuration
+from relay.wording.redundancy import REMEDY, describe_redundancy, redundancy_title
 
 CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
@@ -223,8 +224,11 @@ async def _quorum(database: Database, installation: Installation, quorum: int) -
     except QuorumNotConfigured as error:
         return (failure("quorum", str(error)),)
     if status.streaming < quorum - 1:
-        return (failure("quorum", status.describe_missing(quorum)),)
-    return (ok("quorum", f"Relay returns 202 once an event is on {quorum} of {1 + len(status.listed.names)} servers"),)
+        return (failure("quorum", f"{status.describe_missing(quorum)}. {REMEDY}"),)
+    redundancy = status.redundancy(quorum)
+    if redundancy.is_lost:
+        return (warning("quorum", f"{redundancy_title(redundancy)}. {describe_redundancy(redundancy)}"),)
+    return (ok("quorum", f"Relay returns 202 once an event is on {quorum} of {redundancy.servers} servers"),)
 
 
 async def _dispatcher(database: Database) -> Findings:

@@ -260,6 +260,13 @@ BACKUP_FAILING = _gauge(
     "1 while daily backups fail, have vanished or were switched off by a restart, otherwise 0",
     trigger=Trigger(t.BackupsMeasured, "failing"),
 )
+REDUNDANCY_LOST = _gauge(
+    "relay_redundancy_lost",
+    _GATEWAY,
+    Merge.LATEST,
+    "1 while a quorum of 2 or more has no spare standby, otherwise 0",
+    trigger=Trigger(t.RedundancyMeasured, "lost"),
+)
 GLOBAL_WAIT = _histogram(
     "relay_global_wait_seconds",
     _DISPATCHER,

@@ -11,7 +11,13 @@ from typing import NamedTuple
 
 import asyncpg
 
-from relay.domain.quorum import ReplicationSettings, SynchronousStandbys, parse_standby_names, quorum_problem
+from relay.domain.quorum import (
+    Redundancy,
+    ReplicationSettings,
+    SynchronousStandbys,
+    parse_standby_names,
+    quorum_problem,
+)
 from relay.store.db import statements
 from relay.store.db.calls import Connection
 from relay.store.db.database import Database
@@ -104,6 +110,10 @@ class ReplicationStatus:
         """
         return self.confirms(quorum) and self.releasing >= self.listed.awaited
 
+    def redundancy(self, quorum: int) -> Redundancy:
+        usable_standbys = 0 if self.configuration_problem(quorum) else self.streaming
+        return Redundancy(quorum, 1 + usable_standbys)
+
     def describe_missing(self, quorum: int) -> str:
         """Explain why the quorum is not confirmed."""
         return self.configuration_problem(quorum) or (
@@ -132,6 +142,13 @@ async def fetch_replication_status(database: Database) -> ReplicationStatus:
     """Read the replication state without checking the configuration. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
         return await read_replication_status(connection)
+
+
+async def read_redundancy(database: Database, quorum: int) -> Redundancy:
+    """Count the available servers, unless the quorum is 1. Can raise `StoreUnavailable`."""
+    if quorum == 1:
+        return Redundancy()
+    return (await fetch_replication_status(database)).redundancy(quorum)
 
 
 async def check_quorum_configuration(

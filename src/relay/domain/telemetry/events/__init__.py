@@ -56,6 +56,7 @@ from relay.domain.telemetry.events.gateway import JournalCouldNotWrite as Journa
 from relay.domain.telemetry.events.gateway import QuorumFailed as QuorumFailed
 from relay.domain.telemetry.events.gateway import QuorumLost as QuorumLost
 from relay.domain.telemetry.events.gateway import QuorumRegained as QuorumRegained
+from relay.domain.telemetry.events.gateway import RedundancyMeasured as RedundancyMeasured
 from relay.domain.telemetry.events.gateway import RequestFailed as RequestFailed
 from relay.domain.telemetry.events.gateway import RequestRefused as RequestRefused
 from relay.domain.telemetry.events.gateway import RequestServed as RequestServed

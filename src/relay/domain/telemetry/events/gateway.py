@@ -91,6 +91,13 @@ class QuorumRegained(TelemetryEvent):
     seconds: float
 
 
+@telemetry_event(DEBUG)
+class RedundancyMeasured(TelemetryEvent):
+    """The database's available standbys were counted."""
+
+    lost: bool
+
+
 @telemetry_event(INFO)
 class DurabilityKnown(TelemetryEvent):
     """Relay determined how many database servers must store each event before it is accepted.
