@@ -550,6 +550,9 @@ tests:
     interval: 1m
     input_series: []
     alert_rule_test:
+      - alertname: RelayRedundancyLost
+        eval_time: 10m
+        exp_alerts: []
       - alertname: RelayBackupFailing
         eval_time: 65m
         exp_alerts: []

@@ -144,7 +144,9 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
             dispatcher = _dispatcher(installation, work, pools, runtime, emit)
             disk = DiskForecast(pools.housekeeping, retention_windows(work.settings), runtime)
             dispatcher.add_loop(
-                create_notifier(work.settings, notice_stores(pools.housekeeping, disk), runtime, emit).loop()
+                create_notifier(
+                    work.settings, notice_stores(pools.housekeeping, disk, work.settings.journal_quorum), runtime, emit
+                ).loop()
             )
             on_created(dispatcher)
             try:

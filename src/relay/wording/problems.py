@@ -18,6 +18,7 @@ from relay.domain.notices.summary import OpenProblem
 from relay.wording.bottlenecks import describe_bottleneck
 from relay.wording.customers import uid_or
 from relay.wording.limits import describe_limit
+from relay.wording.redundancy import describe_redundancy, redundancy_title
 
 
 class Description(NamedTuple):
@@ -110,6 +111,8 @@ _BY_PRODUCER_ERROR = {
 
 
 def describe_problem(problem: OpenProblem) -> Description:
+    if redundancy := problem.redundancy:
+        return Description(redundancy_title(redundancy), describe_redundancy(redundancy), "relay doctor")
     name = problem.name
     if problem.customer is not None:
         name = f"{uid_or(problem.customer, problem.customer_uid)} / {name}"

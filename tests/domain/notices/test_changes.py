@@ -31,6 +31,7 @@ from relay.domain.notices.subjects import (
     WatchedTenant,
 )
 from relay.domain.notices.summary import summarize
+from relay.domain.quorum import Redundancy
 from relay.domain.snapshots import OldSnapshot
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
@@ -365,6 +366,33 @@ def test_failing_backups_are_reported_and_recover():
     assert needs_operator(broken)
     assert (listener.hear(0, broken), has_operator_problem(listener.memory)) == (["backup_failing"], True)
     assert listener.hear(1, Installation(None, BackupStatus())) == ["backup_recovered"]
+
+
+def cluster(servers, quorum=2):
+    return Installation(None, BackupStatus(), redundancy=Redundancy(quorum, servers))
+
+
+def test_lost_standby_is_reported_for_a_week():
+    listener = Listener()
+    assert [needs_operator(each) for each in (cluster(3), cluster(1, quorum=1), cluster(2))] == [False, False, True]
+    assert [listener.hear(minute, cluster(2)) for minute in (0, 1, 2)] == [[], [], ["redundancy_lost"]]
+    reminded = [day for day in range(1, 20) if listener.hear(day * DAY + 2, cluster(2))]
+    assert reminded == [1, 2, 3, 4, 5, 6]
+    assert listener.hear(20 * DAY, cluster(3)) == ["redundancy_restored"]
+
+
+def test_restarted_standby_is_not_reported():
+    listener = Listener()
+    for minute, servers in enumerate((2, 2, 3, 2, 3)):
+        assert listener.hear(minute, cluster(servers)) == []
+
+
+def test_lost_quorum_is_news():
+    listener = Listener()
+    heard = [
+        minute for minute, servers in enumerate((2, 2, 2, 2, 1, 1, 1, 1)) if listener.hear(minute, cluster(servers))
+    ]
+    assert heard == [2, 4]
 
 
 def test_another_backup_problem_is_news():

@@ -63,8 +63,12 @@ class ProblemList:
 def problem_findings(listed: ProblemList, others: Findings) -> Findings:
     """Report each problem, without repeating what the findings in `others` already say about it."""
     already_reported = {(other.check, subject) for other in others for subject in other.subjects}
-    findings = []
+    # Every tenant's list has the same problem about the standbys.
+    lost = [problem for problem in listed.problems if problem["kind"] == Kind.REDUNDANCY_LOST]
+    findings = [warning("quorum", f"{problem['title']}. {problem['advice']}") for problem in lost[:1]]
     for problem in listed.problems:
+        if problem["kind"] == Kind.REDUNDANCY_LOST:
+            continue
         check, subject = _check_name(problem), _subject(problem)
         if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in already_reported:
             continue

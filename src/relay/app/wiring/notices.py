@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from relay.app.wiring.sender import private_cas
@@ -18,6 +19,7 @@ from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore
 from relay.store.notices.recipients import RecipientStore
 from relay.store.notices.setup import NoticeSetup
+from relay.store.replication.quorum import read_redundancy
 
 if TYPE_CHECKING:
     from relay.extras.notices import smtp
@@ -25,7 +27,7 @@ else:
     smtp = LazyModule("relay.extras.notices.smtp")
 
 
-def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
+def notice_stores(database: Database, disk: DiskForecast, quorum: int = 1) -> NoticeStores:
     return NoticeStores(
         RecipientStore(database),
         ProblemStore(database),
@@ -34,6 +36,7 @@ def notice_stores(database: Database, disk: DiskForecast) -> NoticeStores:
         disk,
         SnapshotStore(database),
         ChannelChecks(database),
+        partial(read_redundancy, database, quorum),
     )
 
 

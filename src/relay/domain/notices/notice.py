@@ -11,6 +11,7 @@ class Kind(StrEnum):
 
     TEST = "test"
     DISK_FULL = "disk_full"
+    REDUNDANCY_LOST = "redundancy_lost"
     WIDESPREAD_FAILURE = "widespread_failure"
     SOURCE_REJECTING = "source_rejecting"
     PRODUCER_FAILING = "producer_failing"
@@ -36,6 +37,7 @@ class Kind(StrEnum):
     SOURCE_RESUMED = "source_resumed"
     BACKLOG_CLEARED = "backlog_cleared"
     EVENT_FAILING_ENDED = "event_failing_ended"
+    REDUNDANCY_RESTORED = "redundancy_restored"
     DISK_RECOVERED = "disk_recovered"
     BACKUP_RECOVERED = "backup_recovered"
     OLD_SNAPSHOT_ENDED = "old_snapshot_ended"

@@ -67,6 +67,11 @@ REJECTING_TIME = timedelta(minutes=1)
 BACKUP_TIME = timedelta(hours=1)
 """The delay of a notice about an overdue backup. It gives Relay time to make one after being stopped for days."""
 
+REDUNDANCY_TIME = timedelta(minutes=2)
+"""The delay of a notice about a missing standby. A restart or a switchover takes less."""
+REDUNDANCY_REMINDER_TIME = timedelta(days=7)
+"""Its reminders stop after this long, because an operator may run without a spare on purpose."""
+
 DISK_MARGIN = 0.8
 """Low disk space has ended once this share of the available space would be enough."""
 
@@ -87,6 +92,7 @@ class Topic(StrEnum):
     MISSED_TYPE = "missed_type"
     UNNOTIFIED = "unnotified"
     SNAPSHOT = "snapshot"
+    REDUNDANCY = "redundancy"
     DISK = "disk"
     BACKUP = "backup"
 
@@ -104,12 +110,13 @@ def producers_of(topic: str, tenant: WatchedTenant) -> Sequence[FailingProducer]
 
 
 def has_operator_problem(memory: Memory) -> bool:
-    return not memory.unfinished().isdisjoint((Topic.DISK, Topic.BACKUP, Topic.SNAPSHOT))
+    return not memory.unfinished().isdisjoint((Topic.DISK, Topic.BACKUP, Topic.SNAPSHOT, Topic.REDUNDANCY))
 
 
 def needs_operator(installation: Installation) -> bool:
     has_space = installation.disk is None or installation.disk.state is DiskState.OK
-    return not has_space or installation.backups.problem_since is not None or installation.snapshot is not None
+    is_protected = installation.backups.problem_since is None and not installation.redundancy.is_lost
+    return not has_space or not is_protected or installation.snapshot is not None
 
 
 def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
@@ -218,6 +225,19 @@ class Observer:
         if snapshot is not None and snapshot.is_lasting and not self.is_customer:
             finding = replace(finding, problem=Problem(Kind.OLD_SNAPSHOT, self.now, grew_at=self.now))
         yield finding
+
+        yield self._check_redundancy(installation)
+
+    def _check_redundancy(self, installation: Installation) -> Finding:
+        redundancy = installation.redundancy
+        finding = Finding(Topic.REDUNDANCY, installation, Kind.REDUNDANCY_RESTORED, is_over=not redundancy.is_lost)
+        if finding.is_over or self.is_customer:
+            return finding
+        report = self.memory.open_report(finding.key)
+        since = report.since if report and report.since else self.now
+        grew_at = self.now if self.now < since + REDUNDANCY_REMINDER_TIME else None
+        problem = Problem(Kind.REDUNDANCY_LOST, self.now, REDUNDANCY_TIME, needs_confirmation=True)
+        return replace(finding, problem=replace(problem, grew_at=grew_at, cause=redundancy.cause))
 
     def _check_disk(self, finding: Finding, disk: DiskStatus) -> Finding:
         if disk.state is DiskState.OK:

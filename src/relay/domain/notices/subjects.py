@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from uuid import UUID
 
@@ -11,6 +11,7 @@ from relay.domain.backups import BackupStatus
 from relay.domain.disk import DiskStatus
 from relay.domain.notices.handlers import Routing
 from relay.domain.notices.rejections import ExpiringKey, FailingProducer, KeptMismatches, MissedType
+from relay.domain.quorum import Redundancy
 from relay.domain.snapshots import OldSnapshot
 from relay.domain.telemetry.maintenance import BacklogLimited
 
@@ -193,6 +194,7 @@ class Installation:
     backups: BackupStatus
     # A database transaction that has been open for so long that it slows Relay.
     snapshot: OldSnapshot | None = None
+    redundancy: Redundancy = field(default_factory=Redundancy)
 
 
 Subject = WatchedEndpoint | WatchedSource | WatchedTenant | Installation | MissedType | ExpiringKey

@@ -12,6 +12,7 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.problems import open_problems, producers_of
 from relay.domain.notices.rejections import ExpiringKey, FailingProducer, MissedType, ProducerError
 from relay.domain.notices.subjects import Backlog, Failure, WatchedEndpoint, WatchedSource, WatchedTenant
+from relay.domain.quorum import Redundancy
 
 MAX_PROBLEMS = 100
 
@@ -40,6 +41,7 @@ class OpenProblem:
     has_dead_letters: bool = False
     backlog: Backlog | None = None
     provider: str | None = None
+    redundancy: Redundancy | None = None
     missed_type: MissedType | None = None
     expiring_key: ExpiringKey | None = None
 

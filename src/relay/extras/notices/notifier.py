@@ -11,7 +11,7 @@ widespread within a window of a day or less. Customers are not blamed for an out
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from itertools import groupby
@@ -34,6 +34,7 @@ from relay.domain.notices.problems import (
 from relay.domain.notices.rejections import ExpiringKey, MissedType
 from relay.domain.notices.subjects import Installation, WatchedEndpoint, WatchedTenant
 from relay.domain.notices.widespread import Stage, due_stage
+from relay.domain.quorum import Redundancy
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop
@@ -74,6 +75,7 @@ class NoticeStores(NamedTuple):
     disk: DiskForecast
     snapshots: SnapshotStore
     channels: ChannelChecks
+    read_redundancy: Callable[[], Awaitable[Redundancy]]
 
 
 class _Due(NamedTuple):
@@ -144,7 +146,12 @@ class Notifier:
 
 
 async def _read_installation(stores: NoticeStores) -> Installation:
-    return Installation(await stores.disk.status(), await stores.backups.status(), await stores.snapshots.slowing())
+    return Installation(
+        await stores.disk.status(),
+        await stores.backups.status(),
+        await stores.snapshots.slowing(),
+        await stores.read_redundancy(),
+    )
 
 
 @dataclass(slots=True)

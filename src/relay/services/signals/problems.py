@@ -29,13 +29,15 @@ class OpenProblemShown(ResponseModel):
     """A problem that causes a notice if it lasts."""
 
     kind: str = Field(description="The notice's kind.", examples=["dead_letters"])
-    since: Timestamp
+    since: Timestamp = Field(description="When it began. For `redundancy_lost`, the time of this check.")
     tenant: str = Field(examples=["acct_default"])
     name: str | None = Field(description="The endpoint, source, producer or key.", examples=["ledger"])
     subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
     blocks_events: bool = Field(description="Whether later events wait behind a dead letter.", examples=[False])
     cause: str | None = Field(
-        description="For a producer, `schema`, `no_channels`, `no_default_channel` or `key_expired`.", examples=[None]
+        description="For a producer, `schema`, `no_channels`, `no_default_channel` or `key_expired`. "
+        "For `redundancy_lost`, `no_spare_standby` or `no_quorum`.",
+        examples=[None],
     )
     last_error: str | None = Field(None, description="The code of the latest error.", examples=["http_422"])
     event_type: str | None = Field(None, description="The type of an affected event.", examples=["invoice.paid"])
@@ -58,7 +60,7 @@ class OpenProblemShown(ResponseModel):
             name=problem.name,
             subject_id=problem.subject_id,
             blocks_events=problem.blocks_events,
-            cause=problem.cause,
+            cause=problem.redundancy.cause if problem.redundancy else problem.cause,
             last_error=problem.last_error,
             event_type=(problem.producer.event_type or None) if problem.producer else problem.event_type,
             limit=problem.backlog.limit if problem.backlog else None,

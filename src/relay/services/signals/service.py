@@ -15,7 +15,9 @@ from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.notices.summary import GROUPED_KINDS, ProblemSummary
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.summary import GROUPED_KINDS, MAX_PROBLEMS, OpenProblem, ProblemSummary
+from relay.domain.quorum import Redundancy
 from relay.domain.telemetry.maintenance import BacklogLimit
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
@@ -28,6 +30,7 @@ from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, WorkloadEndpoint
 from relay.store.queue.limited_backlogs import LimitedBacklog
+from relay.store.replication.quorum import read_redundancy
 from relay.web import timestamps
 from relay.wording.bottlenecks import describe_bottleneck, describe_bottleneck_for_button
 from relay.wording.limits import DISABLED
@@ -417,7 +420,22 @@ async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
     if params.include_customers:
         snapshot = snapshot.including_customers()
     problems = await _read_problems(ctx, check_channels=params.check_channels)
-    return SignalsShown.of(snapshot, problems, can_use_uids=_can_use_uids(ctx))
+    return SignalsShown.of(snapshot, await _with_redundancy(ctx, problems), can_use_uids=_can_use_uids(ctx))
+
+
+async def _with_redundancy(ctx: Context, summary: ProblemSummary) -> ProblemSummary:
+    """Put lost redundancy first in the list. A customer sees it only while its events are rejected."""
+    barrier = ctx.deps.barrier
+    quorum = barrier.durability.confirmed
+    if barrier.unavailable_reason is None:
+        redundancy = await read_redundancy(ctx.deps.database, quorum)
+    else:  # Standbys that have stopped responding still count as streaming for a while.
+        redundancy = Redundancy(quorum, servers=quorum - 1)
+    if not redundancy.is_lost or (redundancy.has_quorum and ctx.caller.customer is not None):
+        return summary
+    lost = OpenProblem(Kind.REDUNDANCY_LOST, ctx.deps.runtime.now(), ctx.tenant, redundancy=redundancy)
+    problems = [lost, *summary.problems]
+    return ProblemSummary(problems[:MAX_PROBLEMS], summary.is_complete and len(problems) <= MAX_PROBLEMS)
 
 
 async def _read_problems(ctx: Context, *, check_channels: bool) -> ProblemSummary:

@@ -8,7 +8,7 @@ Its key is a topic, and for some topics a colon and the subject's ID. The stored
 - The kinds that 0.6.0 added are under the key `newer_reports`.
 - The reports about sources without a handler are under `handler_reports`, because 0.6.0 would forget them at every
   check.
-- One-time reports and the one about expired keys are under `added_reports`, which 0.7.0 does not read.
+- One-time reports and those about expired keys and standbys are under `added_reports`, which 0.7.0 does not read.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def stored_form(memory: Memory) -> dict[str, object]:
     handlers = {key: stored["reports"].pop(key) for key in memory.reports if key.startswith(f"{Topic.UNROUTED}:")}
     added = {}
     for key, report in memory.reports.items():
-        if report.is_one_time or key == Topic.EXPIRED_KEYS:
+        if report.is_one_time or key in (Topic.EXPIRED_KEYS, Topic.REDUNDANCY):
             added[key] = stored["reports"].pop(key)
     return stored | {"newer_reports": newer, "handler_reports": handlers, "added_reports": added}
 

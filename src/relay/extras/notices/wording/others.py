@@ -22,7 +22,7 @@ from relay.domain.notices.subjects import Installation
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.extras.notices.wording.reader import Reader, count, minute, one_line, since_option
-from relay.wording import backups, disk, no_customer, snapshots
+from relay.wording import backups, disk, no_customer, redundancy, snapshots
 from relay.wording.problems import EXPIRED_KEY, FORGOTTEN_CHANNELS, MISSED_TYPE, REPLACE_KEY
 from relay.wording.signals import format_seconds, suggest_remedy
 
@@ -168,7 +168,7 @@ def _first_lines(lines: Sequence[str]) -> str:
 
 
 def write_installation(reader: Reader, item: Item, installation: Installation) -> Notice:
-    """Write the notice about the backups, the disk, or an old PostgreSQL snapshot that slows Relay."""
+    """Write the notice about the backups, the standbys, the disk, or an old PostgreSQL snapshot that slows Relay."""
     kind = item.kind
     url = reader.link("")  # The console's home page.
     since = minute(item.report.since or item.report.sent_at)
@@ -176,6 +176,13 @@ def write_installation(reader: Reader, item: Item, installation: Installation) -
         facts = one_line(backups.describe_backups(installation.backups))[:_MAX_FACTS_LENGTH]
         effect = f"The problem began at {since}. It does not affect deliveries."
         return reader.notice(kind, backups.backup_title(installation.backups), facts, effect, url=url)
+    if kind is Kind.REDUNDANCY_LOST:
+        servers = installation.redundancy
+        return reader.notice(
+            kind, redundancy.redundancy_title(servers), redundancy.describe_redundancy(servers), url=url
+        )
+    if kind is Kind.REDUNDANCY_RESTORED:
+        return reader.notice(kind, redundancy.END_TITLE, f"Relay had reported the loss at {since}.", url=url)
     if kind is Kind.OLD_SNAPSHOT and installation.snapshot is not None:
         return reader.notice(
             kind, snapshots.TITLE, one_line(snapshots.describe_snapshot(installation.snapshot)), url=url

@@ -22,6 +22,7 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import ProducerError
 from relay.domain.notices.summary import is_grouped
 from relay.domain.plurals import inflect
+from relay.domain.quorum import NO_QUORUM
 from relay.domain.snapshots import OldSnapshot
 from relay.extras.console.links import tenant_url
 from relay.extras.console.pages.overview.signals import (
@@ -390,13 +391,16 @@ def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool
         if has_no_customer and _is_unrouted(problem):
             advice = "The latest named no customer. If it is for one, publish it again with Relay-Tenant."
         kind = "blocked" if problem.blocks_events else problem.kind
-        yield Alert(kind, "bad" if problem.blocks_events else "warn", problem.title, link, advice)
+        is_critical = problem.blocks_events or problem.cause == NO_QUORUM
+        yield Alert(kind, "bad" if is_critical else "warn", problem.title, link, advice)
     if len(problems) > MAX_PROBLEMS or signals.problems_incomplete:
         link = Link("View endpoints", ENDPOINTS)
         yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
 
 
 def _problem_link(problem: OpenProblemShown) -> Link:
+    if problem.kind == Kind.REDUNDANCY_LOST:
+        return Link("View durability", "/console/settings")
     if problem.blocks_events:
         return Link("Review", dead_letters_url(problem.name))
     if _is_unrouted(problem):
