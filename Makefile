@@ -241,8 +241,9 @@ $(HA_VENV)/.installed: ops/patroni/requirements.lock $(call if_unusable,$(HA_VEN
 	@touch $@
 
 .PHONY: test-ha
-test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## Kill ten Patroni leaders under load; RELAY_HA_KILLS=2 is shorter
-	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
+test-ha: setup test-tools .tools/etcd .tools/engine .tools/server $(HA_VENV)/.installed  ## Move a server to three hosts, and break them (about 25 minutes)
+	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s -ra --timeout 3600 tests/system/containers/cluster \
+		tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
 
 # `make test` runs the property tests. They are slow under coverage, and a branch should not depend on a lucky draw.
 .PHONY: domain-coverage

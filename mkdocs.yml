@@ -80,6 +80,7 @@ nav:
       - operations/kubernetes.md
       - operations/managed-postgresql.md
       - operations/high-availability.md
+      - operations/three-machines.md
       - operations/scaling.md
       - operations/monitoring.md
       - operations/security.md

@@ -68,6 +68,7 @@ SERVER_BOOTSTRAP_PACKAGES = ("?essential", "apt", "mawk")
 SERVER_PACKAGES = (
     *("ca-certificates", "dbus", "git", "iproute2", "procps", "systemd-sysv", "tzdata"),  # A new server has these.
     *("caddy", "curl", "jq", "python3-venv", "restic"),
+    *("cron", "etcd-client", "etcd-server", "haproxy", "postgresql"),  # For three machines.
 )
 NPM_PACKAGES = (
     "@octokit/webhooks-examples@7.6.1",
@@ -323,13 +324,20 @@ def download_locked_wheels(python: str, read: Callable[[str], str], target: Path
     run(*download, f"--python-version={python}", *pins)
 
 
+def download_patroni(python: str, target: Path) -> None:
+    """Download Patroni's locked packages. Some have no wheel, so the server builds them."""
+    pins = re.findall(r"^\S+==\S+", read_current("ops/patroni/requirements.lock"), re.MULTILINE)
+    run(sys.executable, "-m", "pip", "download", "--no-deps", "--dest", target, f"--python-version={python}", *pins)
+
+
 def install_server(target: Path) -> None:
-    """Download everything that a test server installs: Debian's packages, and the wheels of both versions of Relay."""
+    """Download everything that a test server installs: Debian's packages, Patroni, and both versions' dependencies."""
     with ThreadPoolExecutor() as pool:
         steps = [pool.submit(mirror_debian, release, target / release) for release in SERVER_RELEASES]
         for python in SERVER_RELEASES.values():
             for read in (read_current, read_previous):
                 download_locked_wheels(python, read, target / "wheels")
+            download_patroni(python, target / "wheels")
         for step in steps:
             step.result()
 

@@ -18,6 +18,8 @@ bootstrap:
     failsafe_mode: true
     # Fail over immediately if the leader's PostgreSQL crashes.
     primary_start_timeout: 0
+    # Keep an absent node's WAL, up to max_slot_wal_keep_size, so that it can rejoin. The default is 30 minutes.
+    member_slots_ttl: 7d
     postgresql:
       use_pg_rewind: true
       use_slots: true
@@ -47,5 +49,9 @@ postgresql:
   parameters:
     password_encryption: scram-sha-256
   pg_hba:
+    - local all postgres peer
     - host replication replicator samenet scram-sha-256
     - host all all samenet scram-sha-256
+    # EDIT both lines: give a range that includes every node and every Relay process, in all of their subnets.
+    - host replication replicator 10.0.0.0/24 scram-sha-256
+    - host all all 10.0.0.0/24 scram-sha-256

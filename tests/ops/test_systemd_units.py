@@ -89,8 +89,8 @@ def test_unit_sets_command_and_open_file_limit(role: Role) -> None:
 
 
 @pytest.mark.requires_tool("systemd-analyze")
-def test_systemd_accepts_documented_patroni_unit(tmp_path: Path) -> None:
-    text = block("docs/operations/high-availability.md", "[Unit]").text
+def test_systemd_accepts_patroni_unit(tmp_path: Path) -> None:
+    text = (DIRECTORY.parent / "patroni/patroni.service").read_text()
     for program in ("/opt/patroni/bin/patroni", "/bin/kill"):
         text = text.replace(program, "/bin/true")
     (tmp_path / "patroni.service").write_text(text.replace("User=postgres\n", ""))

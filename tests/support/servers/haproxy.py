@@ -1,4 +1,4 @@
-"""Run HAProxy with the configuration from ``docs/operations/high-availability.md``."""
+"""Run HAProxy with the configuration in ``ops/haproxy``."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.doc_blocks import block
+from tests.docs.tree import ROOT
 from tests.support.tools import find_program
 
-SETTINGS = block("docs/operations/high-availability.md", "frontend senders").text
+SETTINGS = (ROOT / "ops/haproxy/haproxy.cfg").read_text()
 STOP_SECONDS = 20.0
 
 
@@ -49,7 +49,8 @@ class HAProxy:
 
 def _write_config(directory: Path, settings: str) -> Path:
     path = directory / "haproxy.cfg"
-    path.write_text(f"{settings}\n")
+    # The account exists only where HAProxy's package is installed.
+    path.write_text(settings.replace("    user haproxy\n    group haproxy\n", ""))
     return path
 
 

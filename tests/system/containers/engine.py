@@ -117,7 +117,9 @@ def own_engine():
 def private_engine(directory):
     """Start Debian's Docker in new namespaces, which have no route to another host. Its data goes in `directory`."""
     if os.geteuid() != 0 or not Path("/sys/fs/cgroup/memory/tasks").exists():
-        pytest.skip("missing tool: root and cgroup v1 for a private engine; `make test-compose` uses your own")
+        pytest.skip("missing tool: root and cgroup v1 for an engine's namespaces; `make test-compose` uses your own")
+    if subprocess.run(["unshare", *NAMESPACES, "true"], timeout=WAIT_SECONDS, check=False).returncode:
+        pytest.skip("missing tool: the right to create namespaces, for a private engine")
     tools = downloaded("engine").resolve()
     (directory / "cli-plugins").symlink_to(tools / "usr/libexec/docker/cli-plugins")
     with tempfile.TemporaryDirectory() as sockets, (directory / "dockerd.log").open("w") as log:

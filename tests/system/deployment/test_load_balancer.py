@@ -1,4 +1,4 @@
-"""Long polls and rolling restarts behind the load balancer from ``docs/operations/high-availability.md``."""
+"""Long polls and rolling restarts behind the load balancer in ``ops/haproxy``."""
 
 from __future__ import annotations
 
@@ -132,9 +132,10 @@ async def test_keep_alive_setting_closes_an_idle_connection(installation):
 async def _balanced(haproxy, directory, settings, gateways):
     """Run HAProxy in front of two gateways. Yield a client, HAProxy's URL and the URL of its monitor."""
     port, monitor_port = free_port(), free_port()
-    settings = settings.replace("bind :8000", f"bind {LOOPBACK}:{port}")
+    settings = settings.replace("bind 127.0.0.1:8080", f"bind {LOOPBACK}:{port}")
+    settings = re.sub(r"(?m)^ +server node3 .*\n", "", settings)
     for number, gateway in enumerate(gateways, start=1):
-        settings = settings.replace(f"10.0.0.1{number}:8080", gateway.url.removeprefix("http://"))
+        settings = settings.replace(f"10.0.0.{number}:8080", gateway.url.removeprefix("http://"))
     assert set(re.findall(r"^\s*(?:bind|server \S+) (\S*):", settings, re.MULTILINE)) == {LOOPBACK}
     settings += MONITOR_FRONTEND.format(bind=f"{LOOPBACK}:{monitor_port}")
     url, monitor_url = f"http://{LOOPBACK}:{port}", f"http://{LOOPBACK}:{monitor_port}/both"

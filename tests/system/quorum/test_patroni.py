@@ -1,7 +1,7 @@
 """Accepted events survive node failures in a three-node Patroni cluster configured as in `ops/patroni`.
 
 Patroni, etcd, PostgreSQL, the gateway and the dispatcher are all real. Waiting for etcd leases to expire takes minutes,
-so only `make test-ha` runs these tests. `RELAY_HA_KILLS` sets how many leaders are killed.
+so only `make test-ha` runs these tests. They need no root. `tests/system/containers/cluster` loses whole hosts.
 """
 
 from __future__ import annotations
@@ -33,7 +33,6 @@ pytestmark = [
 ]
 
 DEADLINE = 180.0
-KILLS = int(os.environ.get("RELAY_HA_KILLS", "10"))
 RATE = 200.0
 """Events per second."""
 
@@ -176,27 +175,6 @@ def scenario(patroni_installation: Installation, nodes: PatroniCluster, receiver
     assert patroni_installation.dispatcher().started, "its port may have been taken by another run on this machine"
     add_endpoint(gateway, receiver.url())
     return Scenario(patroni_installation, nodes, gateway, receiver, OpenLoop(gateway.url))
-
-
-async def test_killing_leaders_under_load_loses_no_accepted_event(scenario: Scenario) -> None:
-    async with scenario.load.running():
-        await scenario.load.wait_for_progress()
-        for number in range(1, KILLS + 1):
-            lost = await scenario.nodes.wait_until_healthy()
-            at = time.monotonic()
-            scenario.nodes.kill(lost)
-            leader = await scenario.nodes.leader(excluding=lost)
-            election_seconds = time.monotonic() - at
-            await scenario.load.wait_for_progress()
-            pause = scenario.load.longest_pause(at)
-            scenario.nodes.start(lost)
-            await scenario.nodes.wait_until_healthy()
-            report(
-                f"kill {number}: {lost} lost, {leader} leads after {election_seconds:.1f} s, "
-                f"{pause:.1f} s without a 202"
-            )
-        await scenario.load.wait_for_progress()
-    await scenario.assert_nothing_lost()
 
 
 async def test_postgres_crash_on_the_leader_fails_over_immediately(scenario: Scenario) -> None:

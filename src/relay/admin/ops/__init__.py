@@ -20,6 +20,7 @@ _PATTERNS = (
     "systemd/*.service",
     "systemd/*.timer",
     "caddy/Caddyfile",
+    "haproxy/haproxy.cfg",
     "shards/*.sql",
     "kubernetes/*.yaml",
     f"{_CHART}/*.yaml",

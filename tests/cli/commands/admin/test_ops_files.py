@@ -14,6 +14,7 @@ def test_edited_file_is_replaced_only_with_force(tmp_path):
         ".json",
         ".service",
         ".timer",
+        ".cfg",
         ".sql",
         ".yaml",
         ".tpl",

@@ -65,10 +65,10 @@ class Server:
         self.name = name
         self.variables = {}
 
-    def boot(self, image):
+    def boot(self, image, *extra_options):
         script = (HERE / "boot.sh").read_text()
         options = ("--detach", f"--name={self.name}", f"--workdir={CLONE}", _mirror_option(), *BOOT_OPTIONS)
-        self.engine.docker("run", *options, image, "sh", "-ec", script)
+        self.engine.docker("run", *options, *extra_options, image, "sh", "-ec", script)
         self.wait_for_systemd()
 
     def reboot(self):

@@ -30,7 +30,7 @@ REQUEST_SECONDS = 120.0
 PADDING_BYTES = (10, 10, 2000, 40_000)  # The largest body needs several of the proxy's reads.
 
 
-def _threads_on_network(engine, count):
+def threads_on_network(engine, count):
     def join_network():
         with Path(engine.enter_network[-1].removeprefix("--net=")).open("rb") as namespace:
             assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
@@ -80,7 +80,7 @@ class Receiver(ThreadingHTTPServer):
 
 @contextmanager
 def running_receiver(engine, port=0):
-    with _threads_on_network(engine, 1) as thread, thread.submit(Receiver, port).result() as receiver:
+    with threads_on_network(engine, 1) as thread, thread.submit(Receiver, port).result() as receiver:
         thread.submit(receiver.serve_forever)
         try:
             yield receiver
@@ -102,7 +102,7 @@ def publishing(server, key):
                 with suppress(httpx.TransportError):
                     statuses.add(client.post(url, json=event, extensions={"sni_hostname": HOST}).status_code)
 
-    with _threads_on_network(server.engine, 1) as thread:
+    with threads_on_network(server.engine, 1) as thread:
         publisher = thread.submit(publish)
         try:
             yield statuses
@@ -145,7 +145,7 @@ class Vendor:
         trust = False
         if has_certificate:
             trust = ssl.create_default_context(cadata=self.server.output(f"cat {ROOT_CERTIFICATE}"))
-        with _threads_on_network(self.server.engine, SENDERS) as threads:
+        with threads_on_network(self.server.engine, SENDERS) as threads:
             senders = [threads.submit(self._send_until, stop, url, trust) for _ in range(SENDERS)]
             try:
                 self._wait_for_more_requests()
