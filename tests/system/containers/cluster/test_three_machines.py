@@ -136,7 +136,7 @@ class Recipient:
 
 def request(host, path, options=""):
     """Call Relay through the host's Caddy and HAProxy. Return the status, the `Retry-After` header and the body."""
-    options += f' --cacert {ROOT_CERTIFICATE} --header "Authorization: Bearer $RELAY_API_KEY" --max-time 90'
+    options += f' -4 --cacert {ROOT_CERTIFICATE} --header "Authorization: Bearer $RELAY_API_KEY" --max-time 90'
     result = host.run(f"curl {options} --write-out '\\n%{{http_code}}\\n%header{{retry-after}}' https://{HOST}{path}")
     body, status, retry_after = result.stdout.rsplit("\n", 2)
     return int(status), retry_after, body
