@@ -20,7 +20,7 @@ from relay.store.sources.source_rows import SourceRow
 from relay.web import timestamps
 from relay.wording.commands import Name, command_line
 from relay.wording.customers import tenant_option
-from relay.wording.left_behind import OVERTAKEN, describe_omission, describe_resend
+from relay.wording.left_behind import OVERTAKEN, SEPARATELY_ORDERED, describe_omission, describe_resend
 
 _COMMANDS = {
     Remedy.RECOVER: ("recover",),
@@ -69,8 +69,11 @@ async def warn_of_missed_events(ctx: Context, endpoint: Endpoint) -> list[str]:
         command = _command(ctx, *_COMMANDS[resend.remedy], "--endpoint", reference, *_period(resend))
         pronoun = "it" if resend.count == 1 and left.is_complete else "them"
         warnings.append(f"{describe_resend(resend, left.is_complete)} To send {pronoun}, run {command}.")
-    if warnings and endpoint.config.ordering is not Ordering.NONE and endpoint.state is EndpointState.ACTIVE:
-        warnings[-1] += f" {OVERTAKEN}"
+    if warnings and endpoint.config.ordering is not Ordering.NONE:
+        if endpoint.state is EndpointState.ACTIVE:
+            warnings[0] += f" {OVERTAKEN}"
+        if len(warnings) > 1:
+            warnings[-1] += f" {SEPARATELY_ORDERED}"
     if left.omitted_until:
         warnings.append(describe_omission(timestamps.write(left.omitted_until)))
     return [RepairWarning(warning) for warning in warnings]

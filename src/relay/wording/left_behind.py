@@ -6,10 +6,11 @@ from relay.domain.delivery.left_behind import Remedy, Resend
 from relay.domain.plurals import count_of
 
 OVERTAKEN = "Until then, newer events can arrive first."
+SEPARATELY_ORDERED = "Each command keeps the order only among its own events."
 
 _CAUSES = {
-    Remedy.RECOVER: "failed or skipped this endpoint",
-    Remedy.MISSING: "never went to this endpoint",
+    Remedy.RECOVER: "did not reach this endpoint because of failures",
+    Remedy.MISSING: "arrived while this endpoint was not subscribed, or was turned off",
     Remedy.DEAD: "failed because someone disabled this endpoint",
 }
 

@@ -68,5 +68,5 @@ async def test_a_customer_sees_warnings_only_about_its_own_script(harness, organ
     tried = await ada.open("POST", EDITOR, code=code, type="a", payload="{}")
     assert "stray" in " ".join(tried.texts("data-warning"))
     saved = await harness.send("PATCH", ada.path("/v1/endpoints/{id}"), {"transformation": {"code": code}})
-    assert len(saved.json()["warnings"]) == 1
+    assert sum("stray" in warning for warning in saved.json()["warnings"]) == 1
     assert "stray" not in (await ada.open("GET", ENDPOINT)).markup

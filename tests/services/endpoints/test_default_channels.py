@@ -107,7 +107,8 @@ async def pin_and_move(harness, organization, endpoint):
     await harness.sql(
         """update tenants set endpoint_defaults = '{"channels": ["v1"]}' where id = $1""", organization.id
     )
-    assert not (await edit(harness, endpoint, channels=["v1"], event_types=["invoice.*"]))["warnings"]
+    await edit(harness, endpoint, event_types=["invoice.*"])
+    assert not (await edit(harness, endpoint, channels=["v1"]))["warnings"]
     old, early_copy, _ = [await harness.post_event(relay_channels=each) for each in ("v1", "v2", "v3")]
     await edit(harness, endpoint, channels=["v2"])
     _, new = [await harness.post_event(relay_channels=each) for each in ("v1", "v2")]

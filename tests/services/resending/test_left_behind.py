@@ -119,6 +119,13 @@ async def test_subscription_brings_no_older_or_discarded_event(harness, organiza
     assert (await pending(harness, endpoint)).keys() == receipts([first, last])
 
 
+async def test_subscription_that_is_too_long_for_the_audit_log_is_checked(harness, operator):
+    endpoint = await harness.create(event_types=[f"some.other.type{number}" for number in range(400)])
+    missed = await post_alone(harness)
+    await operator.follow(f"endpoints update {endpoint['id']} --event-type invoice.paid")
+    assert (await pending(harness, endpoint)).keys() == receipts([missed])
+
+
 async def test_resume_covers_a_subscription_that_changed_during_the_outage(harness, operator):
     endpoint, missed = await outage(harness, event_types=["invoice.paid"])
     missed.append(await harness.post_event("invoice.sent"))

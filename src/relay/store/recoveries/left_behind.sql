@@ -14,11 +14,12 @@ with scanned as materialized (
            max(s.at) filter (where s.is_own and s.action = 'endpoint.resume' and s.at < now() - $5::interval) as resumed_at
     from scanned s
 ), changed as (
-    select max(s.at) filter (where c.field = 'event_types' and not (c.old @> c.new or c.old @> '["*"]')
-                                or c.field in ('filter', 'source') and c.old is not null) as widened_at,
+    -- A large value is `hidden`, and null.
+    select max(s.at) filter (where c.field = 'event_types' and (c.old @> c.new or c.old @> '["*"]') is not true
+                                or c.field in ('filter', 'source') and (c.hidden or c.old is not null)) as widened_at,
            max(s.at) filter (where c.field = 'channels' and c.old <> '[]'
                                and (c.new = '[]' or not c.old @> c.new)) as channel_added_at
-    from scanned s cross join lateral jsonb_to_recordset(s.changes) as c (field text, old jsonb, new jsonb)
+    from scanned s cross join lateral jsonb_to_recordset(s.changes) as c (field text, hidden boolean, old jsonb, new jsonb)
 ), recent as (
     select min(p.disabled_at) as disabled_at, bool_or(p.skips and p.cause <> 'manual') as has_outage,
            min(p.disabled_at) filter (where p.skips and (p.cause = 'manual' or p.is_confirmed)) as turned_off_at,
