@@ -33,6 +33,12 @@ async def age_events(harness, **duration):
     await harness.sql("update journal set received_at = received_at - $1::interval", timedelta(**duration))
 
 
+async def age_ids(harness):
+    """Move the time in every event's ID back by years."""
+    await harness.sql("update receipts set id = overlay(id::text placing '0100' from 1)::uuid")
+    await harness.sql("update journal set receipt_id = overlay(receipt_id::text placing '0100' from 1)::uuid")
+
+
 async def missed(harness):
     found = await ChannelChecks(harness.database).check_now(None)
     return [each.event_type for each in found.get("acct_org", [])]
@@ -103,6 +109,23 @@ async def test_check_repeats_only_after_its_interval_and_new_events(harness, end
     assert [await checks.check_next(), await checks.check_next()] == [True, False]
     await pass_time(harness, timedelta(minutes=15))
     assert await checks.check_next()
-    await harness.sql("update receipts set id = overlay(id::text placing '0100' from 1)::uuid")
+    await age_ids(harness)
     await pass_time(harness, timedelta(minutes=15))
     assert not await checks.check_next()
+
+
+async def test_frequent_type_is_reported_although_its_newest_events_are_too_new(harness, team, endpoint):
+    await publish(harness, REFUND, OLD)
+    await age_events(harness, minutes=15)
+    await age_ids(harness)
+    for _ in range(12):
+        await publish(harness, REFUND, OLD)
+    assert await team.hear() == ["chat producer_failing"]
+
+
+async def test_versions_may_come_in_separate_batches(harness, endpoint):
+    for channel in (NEW, OLD):
+        for _ in range(30):
+            await publish(harness, REFUND, channel)
+    await age_ids(harness)
+    assert await missed(harness) == []

@@ -96,10 +96,14 @@ class ApiReader:
     async def signals(self, tenant: str | None) -> SignalsShown:
         """Return a tenant's health measurements, such as its backlog and open problems, including its customers."""
         query = {"include_customers": "true"}
-        # Servers before 0.8.0 reject `check_channels`.
-        checked = await self._get_if_allowed("/v1/signals", query | {"check_channels": "true"}, tenant)
-        signals: SignalsShown = checked or await self._get("/v1/signals", query, tenant)
-        return signals
+        signals: SignalsShown | None = await self._get_if_allowed(
+            "/v1/signals", query | {"check_channels": "true"}, tenant
+        )
+        if signals is not None and (signals.get("problems") or not signals.get("problems_incomplete")):
+            return signals
+        # Servers before 0.8.0 reject `check_channels`, and a slow search must not hide the other problems.
+        unchecked: SignalsShown = await self._get("/v1/signals", query, tenant)
+        return unchecked
 
     async def tenant_name(self, tenant_id: str) -> str:
         tenant: TenantShown | None = await self._get_if_allowed(f"/v1/tenants/{tenant_id}", {})

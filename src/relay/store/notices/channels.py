@@ -28,6 +28,7 @@ _COPY_TIME = timedelta(minutes=1)
 _RECENT_TIME = timedelta(days=1)
 """Only this much of a type's history counts, so that old events cannot hide that it has lost a channel."""
 
+_CONFIRMING_EVENTS = 200
 _MAX_ORGANIZATIONS = 20
 _MAX_ENDPOINTS = 10_000
 
@@ -93,12 +94,23 @@ class ChannelChecks:
         # An endpoint may have got an event before it changed its channels.
         rows = await self._database.fetch("list_routed_endpoints", [event.receipt for event in events])
         routed = {(row["receipt_id"], row["endpoint_id"]) for row in rows}
-        missed: dict[str, MissedType] = {}
+        first_missed: dict[str, SampledEvent] = {}
         for event in events:
             skipped = [endpoint for endpoint in pinned[event.tenant] if (event.receipt, endpoint.id) not in routed]
             if event.received_at <= until and any(endpoint.excludes(event) for endpoint in skipped):
-                missed.setdefault(event.type, MissedType(event.type, event.source, tuple(channels), event.received_at))
-        return list(missed.values())
+                first_missed.setdefault(event.type, event)
+        missed = []
+        for event in first_missed.values():
+            if await self._is_confirmed(organization, event, channels):
+                missed.append(MissedType(event.type, event.source, tuple(channels), event.received_at))
+        return missed
+
+    async def _is_confirmed(self, organization: str, event: SampledEvent, channels: Sequence[str]) -> bool:
+        """Read further back in the event's tenant, because a producer may publish each version in its own batch."""
+        pair = event.tenant, event.type
+        receipts = await self._samples.of_types([pair], _CONFIRMING_EVENTS)
+        sampled = await self._samples.describe([event.tenant], receipts.get(pair, []))
+        return bool(await self._lacking(organization, sampled, channels))
 
     async def _pinned(self, tenants: set[str], channels: Sequence[str]) -> dict[str, list[PinnedEndpoint]]:
         pinned: dict[str, list[PinnedEndpoint]] = {tenant: [] for tenant in tenants}
