@@ -241,7 +241,7 @@ $(HA_VENV)/.installed: ops/patroni/requirements.lock $(call if_unusable,$(HA_VEN
 	@touch $@
 
 .PHONY: test-ha
-test-ha: setup test-tools .tools/etcd .tools/engine .tools/server $(HA_VENV)/.installed  ## Move a server to three hosts, and break them (about 25 minutes)
+test-ha: setup test-tools .tools/etcd .tools/engine .tools/server $(HA_VENV)/.installed  ## Move a server to three hosts, and break them (30 minutes or more)
 	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s -ra --timeout 3600 tests/system/containers/cluster \
 		tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
 

@@ -225,7 +225,8 @@ def test_isolated_leader_is_replaced_and_rejoins(hosts, receiver):
         wait_for_roles(standbys)
         publisher.wait_for_progress()
         recipient.wait_for_loss()
-        assert rejection(leader) == "database_unavailable"
+        # The code depends on whether the gateway saw the standbys leave before Patroni demoted its server.
+        assert rejection(leader) in {"journal_quorum", "database_unavailable"}
     recipient.wait_for_end()
 
 
