@@ -125,7 +125,28 @@ async def test_frequent_type_is_reported_although_its_newest_events_are_too_new(
 
 async def test_versions_may_come_in_separate_batches(harness, endpoint):
     for channel in (NEW, OLD):
-        for _ in range(30):
-            await publish(harness, REFUND, channel)
-    await age_ids(harness)
+        batch = [{"type": REFUND, "payload": {}, "channels": [channel]}] * 300
+        await succeed(harness, "POST", "/v1/events/batch", batch)
+        if channel == NEW:
+            await age_ids(harness)
     assert await missed(harness) == []
+
+
+@pytest.mark.parametrize("uid", ["ada", "bob"])
+async def test_default_project_may_be_quiet_for_days(harness, organization, endpoint, uid):
+    organization.act_in()
+    await succeed(harness, "PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": {"channels": ["production"]}})
+    organization.act_in(uid)
+    await publish(harness, REFUND, "production")
+    await age_events(harness, days=3)
+    organization.act_in("ada")
+    await succeed(harness, "PATCH", endpoint, {"channels": ["production"]})
+    await publish(harness, REFUND, "staging")
+    assert REFUND not in await missed(harness)
+
+
+async def test_type_whose_events_had_both_channels_loses_one(harness, endpoint):
+    await publish(harness, REFUND, OLD, NEW)
+    await age_events(harness, days=2)
+    await publish(harness, REFUND, OLD)
+    assert await missed(harness) == [REFUND]

@@ -28,7 +28,7 @@ _COPY_TIME = timedelta(minutes=1)
 _RECENT_TIME = timedelta(days=1)
 """Only this much of a type's history counts, so that old events cannot hide that it has lost a channel."""
 
-_CONFIRMING_EVENTS = 200
+_CONFIRMING_EVENTS = 2_000
 _MAX_ORGANIZATIONS = 20
 _MAX_ENDPOINTS = 10_000
 
@@ -49,6 +49,22 @@ class PinnedEndpoint:
         if self.source not in (None, event.source) or not set(self.channels).isdisjoint(event.channels):
             return False
         return self.created_at <= event.received_at and subscribes(self.event_types, event.type, event.source)
+
+
+def _alternates(events: Sequence[SampledEvent], defaults: Sequence[str]) -> bool:
+    """Return whether a type's last event on a default channel had no copy on another channel.
+
+    Its channels are then alternatives, such as projects or regions, and any of them can be quiet for days.
+    """
+    on_default = [event for event in events if set(event.channels).intersection(defaults)]
+    if not on_default:
+        return False
+    last = max(on_default, key=lambda event: event.received_at)
+    for event in events:
+        is_simultaneous = event.tenant == last.tenant and abs(event.received_at - last.received_at) <= _COPY_TIME
+        if is_simultaneous and set(event.channels).difference(defaults):
+            return False
+    return True
 
 
 class ChannelChecks:
@@ -77,8 +93,8 @@ class ChannelChecks:
 
     async def _find(self, organization: str, channels: Sequence[str], until: datetime) -> list[MissedType]:
         tenants_by_type, _ = await find_types(self._samples, organization)
-        sampled = await sample_types(self._samples, tenants_by_type)
-        examples = {event.type: event for event in await self._lacking(organization, sampled, channels)}
+        first_sample = await sample_types(self._samples, tenants_by_type)
+        examples = {event.type: event for event in await self._lacking(organization, first_sample, channels)}
         if not examples:
             return []
         pinned = await self._pinned({tenant for each in examples for tenant in tenants_by_type[each]}, channels)
@@ -101,16 +117,18 @@ class ChannelChecks:
                 first_missed.setdefault(event.type, event)
         missed = []
         for event in first_missed.values():
-            if await self._is_confirmed(organization, event, channels):
+            history = await self._history(event, [*first_sample, *sampled])
+            if not _alternates(history, channels) and await self._lacking(organization, history, channels):
                 missed.append(MissedType(event.type, event.source, tuple(channels), event.received_at))
         return missed
 
-    async def _is_confirmed(self, organization: str, event: SampledEvent, channels: Sequence[str]) -> bool:
-        """Read further back in the event's tenant, because a producer may publish each version in its own batch."""
+    async def _history(self, event: SampledEvent, sampled: Sequence[SampledEvent]) -> list[SampledEvent]:
+        """Extend the sample of an event's type, because a producer may publish each version in its own batch."""
         pair = event.tenant, event.type
         receipts = await self._samples.of_types([pair], _CONFIRMING_EVENTS)
-        sampled = await self._samples.describe([event.tenant], receipts.get(pair, []))
-        return bool(await self._lacking(organization, sampled, channels))
+        history = [other for other in sampled if other.type == event.type]
+        history += await self._samples.describe([event.tenant], receipts.get(pair, []))
+        return history
 
     async def _pinned(self, tenants: set[str], channels: Sequence[str]) -> dict[str, list[PinnedEndpoint]]:
         pinned: dict[str, list[PinnedEndpoint]] = {tenant: [] for tenant in tenants}
