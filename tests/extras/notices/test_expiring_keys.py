@@ -9,6 +9,7 @@ from tests.extras.notices.team import team
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
 from tests.support.asgi import call
 from tests.support.credentials import bearer
+from tests.support.notices import pass_time
 
 __all__ = ["team"]
 
@@ -23,6 +24,12 @@ async def create_key(harness, tenant, *, age=90, left=0, idle=0, scope="ingest")
         *(timedelta(days=days) for days in (age, left, idle)),
     )
     return [bearer(key.secret), JSON]
+
+
+async def publish(harness, headers):
+    body = b'[{"type": "invoice.paid", "payload": {}}]'
+    reply = await call(harness.app, "POST", "/v1/events/batch", headers=[*headers, ("relay-tenant", "ada")], body=body)
+    assert "error" not in reply.json()["data"][0]
 
 
 async def listed(harness):
@@ -56,8 +63,25 @@ async def test_publishing_with_an_expired_key_is_reported_until_it_is_replaced(h
     assert await listed(harness) == [("producer_failing", "key_expired")]
     assert (await harness.sql("select failing_producers('acct_org')::text"))[0][0] == "[]"  # As 0.7.0 reads them.
     assert await team.hear(90) == []
-    await create_key(harness, organization.id, age=0, left=90)
+    await publish(harness, await create_key(harness, organization.id, age=0, left=90))
     assert await team.hear() == ["chat producer_recovered"]
+
+
+async def test_problem_ends_when_a_key_starts_to_publish(harness, organization):
+    expired = await create_key(harness, organization.id)
+    spare = await create_key(harness, organization.id, age=5, left=90)
+    other_producer = await create_key(harness, organization.id, age=5, left=90)
+    await publish(harness, other_producer)
+    await harness.sql("update journal set receipt_id = first_id_at(now() - interval '1 day')")
+    assert (await call(harness.app, "POST", "/v1/events", headers=expired, body=b"{}")).status == 401
+    await harness.producers.flush()
+    await pass_time(harness, timedelta(minutes=90))
+    is_failing = "producer_errors p where is_failing_producer(p)"
+    await publish(harness, other_producer)
+    await create_key(harness, organization.id, age=0, left=90, scope="admin")  # In use, but not to publish.
+    assert await harness.count(is_failing) == 1
+    await publish(harness, spare)
+    assert await harness.count(is_failing) == 0
 
 
 async def test_other_uses_of_expired_keys_are_not_recorded(harness, organization):

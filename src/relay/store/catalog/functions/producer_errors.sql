@@ -3,10 +3,23 @@ create or replace function has_many_errors(p producer_errors) returns boolean la
     select p.events >= case when p.cause = 'key_expired' then 1 when p.last_at - p.first_at > interval '1 day' then 3 else 5 end
 $$;
 
+-- Return whether a key has taken over from an expired one: it publishes now, and did not before the errors began.
+create or replace function is_key_replaced(p producer_errors) returns boolean language plpgsql stable as $$ begin
+    return exists (
+        select from (select * from keys k0 where k0.tenant = p.tenant and k0.revoked_at is null
+                     order by k0.id desc limit 20) k
+        -- A key's events have one of these sources.
+        cross join lateral unnest(array['key:' || k.name, 'org:' || k.name, 'operator:' || k.name,
+                                        (select source_name(s.name) from sources s where s.id = k.source_id)]) as n (source)
+        where n.source is not null and has_accepted_events(p.tenant, n.source, null, p.last_at, now(), 1)
+          and (k.created_at > p.first_at
+               or not has_accepted_events(p.tenant, n.source, null, k.created_at, p.first_at, 1)));
+end $$;
+
 -- Return whether a series has ended. That takes 26 quiet hours, so that a nightly job does not seem fixed by day.
 --
 -- Once an event of the type has succeeded, ten times the errors' average interval is enough, but at least an hour.
--- For an expired key, the use of a new key that can publish counts as that success.
+-- For an expired key, an event from its replacement counts as that success.
 create or replace function have_errors_ended(p producer_errors) returns boolean language plpgsql stable as $$
 declare
     quiet interval := now() - p.last_at;
@@ -16,8 +29,7 @@ begin
     elsif not has_many_errors(p) or quiet < interval '1 hour' or quiet < (p.last_at - p.first_at) * 10 / p.events then
         return false;
     elsif p.cause = 'key_expired' then
-        return exists (select from keys k where k.tenant = p.tenant and k.revoked_at is null and k.created_at > p.first_at
-                                            and k.last_used_at > p.last_at and k.scopes && '{ingest,admin,operator}');
+        return is_key_replaced(p);
     end if;
     return has_accepted_events(p.tenant, p.producer, p.event_type, p.last_at, now(), 1);
 end $$;
