@@ -54,6 +54,27 @@ async def test_mail_server_that_stays_down(harness, team, organization):
     assert [await team.hear(), await team.hear(15)] == [[], ["chat endpoint_disabled"]]
 
 
+@pytest.mark.parametrize(("response", "heard"), [("250 OK", []), ("550 No such user", ["chat endpoint_disabled"])])
+async def test_rejected_email_is_reported_at_once(harness, team, organization, response, heard):
+    inbox = Inbox()
+    inbox.refusals["ada@example.org"] = response
+    team.notifiers = [create_notifier(harness, Mailer(SmtpServer.from_url(Secret(inbox.url())), SENDER, ""))]
+    await team.subscribe()
+    await harness.send("PATCH", "/v1/tenants/ada", {"notification_emails": ["ada@example.org"]})
+    await disable(team, organization, "ada")
+    with inbox.serving():
+        assert [await team.hear(), await team.hear(15)] == [heard, []]
+
+
+async def test_paused_recipient_does_not_count(harness, team, organization):
+    await team.subscribe()
+    organization.act_in("ada")
+    own = await team.subscribe("own")
+    await harness.send("POST", f"/v1/endpoints/{own['id']}/pause")
+    await disable(team, organization, "ada")
+    assert await team.hear() == ["chat endpoint_disabled"]
+
+
 @pytest.mark.parametrize("arrives", [True, False])
 async def test_customers_own_recipient(harness, team, organization, arrives):
     await team.subscribe()
