@@ -8,6 +8,7 @@ import pytest
 from relay.domain.auth.secret import Secret
 from relay.extras.notices.smtp import Mailer, SmtpServer
 from relay.extras.notices.wording.reader import minute
+from relay.store.notices.summary import ProblemReader
 from tests.extras.notices.team import team
 from tests.support.failing import gone
 from tests.support.notices import create_notifier, pass_time
@@ -41,6 +42,19 @@ async def test_first_is_reported_at_once_and_the_next_a_day_later(harness, team,
     # 0.7.0 reads only these parts, and fails on a kind or key that it does not know.
     memory = json.loads((await harness.sql("select memory::text from email_recipients"))[0][0])
     assert memory["reports"] | memory["newer_reports"] | memory["handler_reports"] == {}
+
+
+async def test_it_is_an_open_problem_of_only_its_organization_for_a_month(harness, team, organization):
+    async def listed(tenant):
+        summary = await ProblemReader(harness.database).read(tenant)
+        return [(problem.kind, problem.customer_uid) for problem in summary.problems]
+
+    other = await create_organization(harness, "acct_other", uids=())
+    await disable(team, organization, "ada")
+    assert await listed(organization.id) == await listed(None) == [("endpoint_disabled", "ada")]
+    assert await listed(other.id) == await listed(organization.customers["bob"]) == []
+    await pass_time(harness, timedelta(days=31))
+    assert await listed(organization.id) == []
 
 
 async def test_mail_server_that_stays_down(harness, team, organization):

@@ -83,6 +83,7 @@ async def test_disabled_endpoint_is_reported_with_its_remedy_and_not_as_a_breake
     disabled = await break_endpoints(harness, organization)
     await harness.sql("update endpoint_state set breaker = 'open', trips = 1, cooldown_until = now()")
     cyd = organization.customers["cyd"]
+    await harness.sql("update tenants set notification_emails = $2 where id = $1", cyd, ["cyd@example.org"])
     await harness.sql("update endpoints set status = 'disabled' where tenant in ('acct_plain', $1)", cyd)
     key = (await harness.credentials.key("operator")).secret
     resume = f"`relay endpoints resume {disabled} --tenant {cyd}`"

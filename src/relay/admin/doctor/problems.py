@@ -51,8 +51,11 @@ class ProblemList:
         endpoint that it may have omitted is reported if it has failed for long, or if the failure is widespread.
         """
         listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
+        disabled = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_DISABLED}
         selected = []
         for endpoint in endpoints:
+            if Subject(endpoint.tenant, endpoint.name) in disabled:  # It gets a finding of its own.
+                continue
             may_be_omitted = endpoint.is_outside_list or not self.is_complete
             is_serious = self.is_widespread or has_failed_long_enough(endpoint.failing_since, self.at)
             if Subject(endpoint.tenant, endpoint.name) in listed or (may_be_omitted and is_serious):

@@ -179,7 +179,7 @@ class WatchedTenant:
     expired_keys: tuple[FailingProducer, ...] = ()
     expiring_keys: tuple[ExpiringKey, ...] = ()
     missed_types: tuple[MissedType, ...] = ()
-    # The endpoints that Relay disabled without being able to notify their customers. Only notices report these.
+    # The endpoints that Relay disabled without being able to notify their customers.
     unnotified: tuple[WatchedEndpoint, ...] = ()
 
 

@@ -75,8 +75,10 @@ def summarize(tenants: Iterable[WatchedTenant], now: datetime, *, is_complete: b
     return ProblemSummary(problems[:MAX_PROBLEMS], is_complete and len(problems) <= MAX_PROBLEMS)
 
 
-def _rank(problem: OpenProblem) -> tuple[bool, int]:
-    return is_grouped(problem.kind, blocks_events=problem.blocks_events), list(Kind).index(problem.kind)
+def _rank(problem: OpenProblem) -> tuple[bool, bool, int]:
+    grouped = is_grouped(problem.kind, blocks_events=problem.blocks_events)
+    is_customers_outage = problem.kind is Kind.ENDPOINT_DISABLED and problem.customer is not None
+    return is_customers_outage, grouped, list(Kind).index(problem.kind)
 
 
 def _with_evidence(found: OpenProblem, endpoint: WatchedEndpoint) -> OpenProblem:

@@ -77,10 +77,15 @@ class ProblemStore:
                 )
         return tenants
 
-    async def unnotified(self, max_age: timedelta | None, *, sends_email: bool) -> dict[str, list[WatchedEndpoint]]:
+    async def unnotified(
+        self, max_age: timedelta | None, *, sends_email: bool, organization: str | None = None
+    ) -> dict[str, list[WatchedEndpoint]]:
         """Return the disabled endpoints whose customers could not be notified, by organization."""
         found: dict[str, list[WatchedEndpoint]] = {}
-        for row in await self._database.fetch("find_unnotified_endpoints", max_age, sends_email, _MAX_UNNOTIFIED):
+        rows = await self._database.fetch(
+            "find_unnotified_endpoints", max_age, sends_email, _MAX_UNNOTIFIED, organization
+        )
+        for row in rows:
             found.setdefault(row["organization"], []).append(msgspec.json.decode(row["endpoint"], type=WatchedEndpoint))
         return found
 

@@ -57,7 +57,7 @@ cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t
 left join subjects x on x.viewer = t.id;
 
 -- name: find_unnotified_endpoints
--- parameters: maximum age interval or null, whether emails can be sent, limit
+-- parameters: maximum age interval or null, whether emails can be sent, limit, organization or null
 -- index: disabled_periods_open, endpoints_pkey, tenants_pkey
 -- Return the customers' endpoints that Relay disabled without being able to notify them, newest first.
 select t.parent as organization, jsonb_build_object(
@@ -69,7 +69,7 @@ cross join lateral (select * from endpoints e0 where e0.id = p.endpoint_id and e
 cross join lateral (select t0 as whole, t0.* from tenants t0 where t0.id = e.tenant offset 0) t
 cross join lateral state_of(e.id) s
 where p.enabled_at is null and p.cause <> 'manual' and coalesce(p.disabled_at > now() - $1::interval, true)
-  and t.parent is not null and t.removed_at is null and not hears_of_disabling(t.whole, p, $2)
+  and t.parent = coalesce($4, t.parent) and t.removed_at is null and not hears_of_disabling(t.whole, p, $2)
 order by p.disabled_at desc limit $3;
 
 -- name: operators_tenants

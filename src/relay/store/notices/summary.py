@@ -13,10 +13,12 @@ import asyncpg
 
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.notices.problems import BACKLOG_AGE
+from relay.domain.notices.subjects import WatchedEndpoint
 from relay.domain.notices.summary import ProblemSummary, summarize
 from relay.store.db.database import Database
 from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore
+from relay.store.notices.setup import NoticeSetup
 
 MAX_SUBJECTS = 500
 FEW_SUBJECTS = 50
@@ -24,6 +26,9 @@ FEW_SUBJECTS = 50
 
 That is cheaper than searching the installation for likely problems, which is slow during other tenants' outages.
 """
+
+_UNNOTIFIED_AGE = timedelta(days=30)
+"""How long a customer's disabled endpoint is listed. A customer that has left never repairs it."""
 
 _ANY_AGE = timedelta(days=36_500)
 """The maximum age of dead letters to search for. Old ones cause no new notice, but must still be listed."""
@@ -41,28 +46,36 @@ class ProblemReader:
 
     async def read(self, tenant: str | None) -> ProblemSummary:
         """Return the problems that a tenant can fix, or those of all top-level tenants. Raises `StoreUnavailable`."""
-        rows = await self._find_subjects(tenant)
+        kind = await self._database.fetch_value("read_tenant_kind", tenant) if tenant else None
+        rows = await self._find_subjects(tenant, kind)
+        unnotified = await self._find_unnotified(tenant) if kind in (None, TenantKind.ORGANIZATION) else {}
         missed = await ChannelChecks(self._database).check_now(tenant) if self._checks_channels else {}
-        if not rows and not missed:
+        if not (rows or missed or unnotified):
             return ProblemSummary((), is_complete=True)
         subjects: dict[str, list[UUID]] = {row["tenant"]: [] for row in rows}
-        subjects |= {organization: [] for organization in missed}
+        subjects |= {organization: [] for organization in (*missed, *unnotified)}
         for row in rows:
             if row["subject"] is not None:
                 subjects[row["tenant"]].append(row["subject"])
         tenants = await ProblemStore(self._database).watch(subjects)
         for organization, types in missed.items():
             tenants[organization] = replace(tenants[organization], missed_types=tuple(types))
+        for organization, endpoints in unnotified.items():
+            tenants[organization] = replace(tenants[organization], unnotified=tuple(endpoints))
         now = rows[0]["at"] if rows else await self._database.fetch_value("read_transaction_time")
         return summarize(tenants.values(), now, is_complete=len(rows) <= MAX_SUBJECTS)
 
-    async def _find_subjects(self, tenant: str | None) -> list[asyncpg.Record]:
+    async def _find_unnotified(self, organization: str | None) -> dict[str, list[WatchedEndpoint]]:
+        settings = await NoticeSetup(self._database).settings()
+        store = ProblemStore(self._database)
+        return await store.unnotified(_UNNOTIFIED_AGE, sends_email=settings.may_send_email, organization=organization)
+
+    async def _find_subjects(self, tenant: str | None, kind: str | None) -> list[asyncpg.Record]:
         """Return rows of `tenant`, `subject` and the current time, `at`. A null subject stands for the tenant itself.
 
         A row beyond `MAX_SUBJECTS` shows that the list is incomplete.
         """
         database = self._database
-        kind = await database.fetch_value("read_tenant_kind", tenant) if tenant else None
         if kind and kind != TenantKind.ORGANIZATION:
             rows = await database.fetch("list_own_subjects", tenant, MAX_SUBJECTS + 1)
             # The search below covers only top-level tenants, so it cannot serve a customer.
