@@ -146,6 +146,19 @@ async def test_no_event_arrives_again_in_its_other_version(harness, operator, to
     assert (await pending(harness, endpoint)).keys() == receipts([refund])
 
 
+@pytest.mark.parametrize(("mistake", "is_missed"), [("invoce.paid", True), ("invoice.paid", False)])
+async def test_event_from_before_a_move_is_sent_only_if_no_version_was(harness, operator, mistake, is_missed):
+    endpoint = await harness.create(event_types=["invoice.*"], channels=["v1"])
+    for channel in ("v1", "v2"):
+        await post_alone(harness, relay_channels=channel)
+    await succeed(harness)
+    await operator.run(f"endpoints update {endpoint['id']} --event-type {mistake}")
+    old, new = [await post_alone(harness, relay_channels=channel) for channel in ("v1", "v2")]
+    assert await operator.run(f"endpoints update {endpoint['id']} --channel v2") == []
+    await operator.follow(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
+    assert (await pending(harness, endpoint)).keys() == receipts([new if is_missed else old])
+
+
 async def test_skipped_event_keeps_its_version(harness, organization, operator):
     organization.act_in()
     await harness.send("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": {"channels": ["v1"]}})

@@ -5,7 +5,8 @@ A repair is a resume, or a change of the endpoint's URL, script or subscription.
 A recovery sends the failed deliveries, and the events that were skipped while Relay had the endpoint disabled. The
 other missed events need a resend of a period, which sends every matching event that has no delivery. Such a period must
 therefore contain no discarded event. It must also begin after the endpoint last gained a channel, because an earlier
-event may have arrived in another payload version.
+event may have arrived in another payload version. If a wrong subscription was stopping all events then, the channel
+counts as gained when that mistake was made.
 """
 
 from __future__ import annotations

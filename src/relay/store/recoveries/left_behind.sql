@@ -20,6 +20,20 @@ with scanned as materialized (
            max(s.at) filter (where c.field = 'channels' and c.old <> '[]'
                                and (c.new = '[]' or not c.old @> c.new)) as channel_added_at
     from scanned s cross join lateral jsonb_to_recordset(s.changes) as c (field text, hidden boolean, old jsonb, new jsonb)
+), cut_off as (
+    -- If the endpoint got nothing between a change of its subscription and its new channel, then none of that
+    -- period's events arrived in another version.
+    select max(s.at) as at
+    from scanned s, changed c, jsonb_to_recordset(s.changes) as f (field text)
+    where s.at < c.channel_added_at and f.field in ('event_types', 'filter', 'source')
+), versions as (
+    select case when o.at is null or exists (
+               select from unnest('{pending,in_flight,delivered,dead}'::delivery_status[]) as w (status), lateral (
+                   select from deliveries_to($2, w.status) d
+                   where d.id >= first_id_at(o.at) and d.id < first_id_at(c.channel_added_at + interval '1 ms')
+                   order by d.endpoint_id, d.id limit 1) queued)
+           then c.channel_added_at else o.at end as channel_added_at
+    from changed c, cut_off o
 ), recent as (
     select min(p.disabled_at) as disabled_at, bool_or(p.skips and p.cause <> 'manual') as has_outage,
            min(p.disabled_at) filter (where p.skips and (p.cause = 'manual' or p.is_confirmed)) as turned_off_at,
@@ -31,9 +45,9 @@ select (select min(p.disabled_at) - interval '1 minute' from periods_to_recover(
        r.has_outage is true as has_recent_outage, w.is_widened, r.is_disabled_by_relay is true as is_disabled_by_relay,
        case when w.is_widened then $4
             when r.turned_off_at is not null then greatest($4, r.turned_off_at - interval '1 minute') end as missing_since,
-       greatest(c.channel_added_at, l.unread_until) as channel_added_at,
+       greatest(v.channel_added_at, l.unread_until) as channel_added_at,
        greatest(l.discarded_at, l.unread_until) as discarded_at, has_default_channels($1) as has_versions
-from logged l, changed c, recent r, lateral (
+from logged l, changed c, versions v, recent r, lateral (
     -- A change during a recent stop is recent too, because nothing could be sent then.
     select (c.widened_at >= least(now() - $5, r.disabled_at,
                                   case when l.paused_at > coalesce(l.resumed_at, '-infinity') then l.paused_at end))
