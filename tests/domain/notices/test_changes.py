@@ -562,10 +562,9 @@ def test_unnotified_customers_share_one_notice_a_day_without_reminders():
     assert listener.memory == Memory()
 
 
-def test_widespread_failure_holds_the_unnotified_customers():
+def test_widespread_failure_does_not_hold_the_unnotified_customers():
     listener = Listener(held=5)
-    assert listener.hear(6, unnotified=(disabled(1, 0),)) == []
-    assert listener.hear(15, unnotified=(disabled(1, 0),)) == ["endpoint_disabled"]
+    assert listener.hear(6, unnotified=(disabled(1, 0),)) == ["endpoint_disabled"]
 
 
 def test_one_time_notice_is_repeated_only_if_it_did_not_arrive():

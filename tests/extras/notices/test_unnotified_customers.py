@@ -57,6 +57,17 @@ async def test_it_is_an_open_problem_of_only_its_organization_for_a_month(harnes
     assert await listed(organization.id) == []
 
 
+async def test_customer_is_tried_first_after_relay_was_down(harness, team, organization):
+    inbox = Inbox()
+    await team.subscribe()
+    await harness.send("PATCH", "/v1/tenants/ada", {"notification_emails": ["ada@example.org"]})
+    await disable(team, organization, "ada")
+    with inbox.serving():
+        team.notifiers = [create_notifier(harness, Mailer(SmtpServer.from_url(Secret(inbox.url())), SENDER, ""))]
+        assert await team.hear(120) + await team.hear(DAY) == []
+    assert len(inbox.messages) == 1
+
+
 async def test_mail_server_that_stays_down(harness, team, organization):
     inbox = Inbox()
     with inbox.serving():

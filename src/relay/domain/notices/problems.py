@@ -198,12 +198,12 @@ class Observer:
         earlier = {key: report for key, report in self.memory.reports.items() if key.startswith(Topic.UNNOTIFIED)}
         was_reported_today = any(self.now < report.sent_at + REMINDER_TIME for report in earlier.values())
         for endpoint in tenant.unnotified:
-            # There is no problem yet if a widespread failure covers it.
-            if problem := self._check_endpoint(endpoint).problem:
-                key = Topic.UNNOTIFIED.key(endpoint.id)
-                is_disabled_again = key in earlier and earlier[key].latest != endpoint.disabled_at
-                problem = replace(problem, is_worse=is_disabled_again, is_on_hold=was_reported_today)
-                yield Finding(key, endpoint, None, problem)
+            key, disabled_at = Topic.UNNOTIFIED.key(endpoint.id), endpoint.disabled_at
+            assert disabled_at is not None, "only disabled endpoints are unnotified"
+            since = min(endpoint.failing_since or disabled_at, disabled_at)
+            problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_on_hold=was_reported_today)
+            is_disabled_again = key in earlier and earlier[key].latest != disabled_at
+            yield Finding(key, endpoint, None, replace(problem, is_worse=is_disabled_again))
 
     def check_installation(self, installation: Installation) -> Iterator[Finding]:
         disk = Finding(Topic.DISK, installation, Kind.DISK_RECOVERED)

@@ -13,5 +13,9 @@ begin
         left join lateral (select * from email_recipients r0 where r0.tenant = t.id and r0.address = n.address offset 0) r on true
         where ((r.reported ->> p.endpoint_id::text)::timestamptz >= p.disabled_at
                and r.memory #>> array['reports', 'endpoint:' || p.endpoint_id, 'unconfirmed'] is null)
-           or (n.is_active and (n.endpoint_id is not null or p_sends_email) and greatest(now(), r.due_at) < deadline));
+           or (n.is_active and (n.endpoint_id is not null or p_sends_email) and (
+               greatest(now(), r.due_at) < deadline
+               -- Relay may have been down since, so a recipient that it has yet to try gets a day.
+               or now() < deadline + interval '1 day' and coalesce(r.due_at <= now(), true) and r.last_error is null
+                  and r.memory #>> array['reports', 'endpoint:' || p.endpoint_id, 'unconfirmed'] is null)));
 end $$;
