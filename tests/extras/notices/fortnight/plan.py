@@ -1,6 +1,7 @@
 """Decide from a seed what each team sends for 14 days, what goes wrong, and when someone repairs it.
 
 Every seed has every story. The seed chooses their times, their variants and which of them share a team.
+After the last day, each team repairs the remaining faults and runs the commands that it has put off.
 """
 
 import random
@@ -10,16 +11,26 @@ from enum import StrEnum
 DAY = 24
 HOURS = 14 * DAY
 NEVER = 2 * HOURS
+EPILOGUE_HOURS = 8
 
 TEAMS = ("acct_red", "acct_green", "acct_blue")
 UNTIDY, ORGANIZATION = "acct_untidy", "acct_org"
 
+OUTAGES, MISTAKES, PROJECTS = "acct_outages", "acct_mistakes", "acct_projects"
+"""Organizations with the tutorial's set-up. Each has at most five failing customers, which its overview can list."""
+
+VERSIONED = (OUTAGES, MISTAKES)
+"""Their channels are payload versions. Those of `PROJECTS` are not."""
+
+OLD, NEW = "2026-03-01", "2027-01-15"
+
 CUSTOMERS_SEED = 1
-"""Only the seed that CI runs has the organization, whose stories never vary."""
+"""Only the seed that CI runs has `ORGANIZATION`, whose stories never vary."""
 
 NAMES = (
     *("heron", "finch", "grebe", "junco", "kestrel", "magpie", "oriole"),
     *("plover", "quail", "robin", "stork", "toucan", "wren"),
+    *("bunting", "curlew", "dipper", "fulmar", "godwit"),
 )
 """A flow's source, endpoint and event types contain its name, which appears nowhere else."""
 
@@ -33,13 +44,23 @@ class Fault(StrEnum):
     SECOND_SECRET = "some events are signed with a second secret"
     MISTYPED_SUBSCRIPTION = "the subscription is mistyped"
     DELETED_HANDLER = "the handler is deleted"
+    WRONG_URL = "the URL is wrong"
+    WRONG_SCRIPT = "the script writes a wrong field"
+    CRASHING_SCRIPT = "the script throws an error"
+    EXPIRED_KEY = "the producer's key has expired"
+    OLD_CHANNEL = "the producer publishes only the old version"
+
+
+SECRET_FAULTS = (Fault.ROTATED_SECRET, Fault.MISTYPED_SECRET, Fault.SECOND_SECRET)
+RECEIVER_FAULTS = (Fault.OUTAGE, Fault.BAD_EVENTS, Fault.WRONG_URL, Fault.WRONG_SCRIPT)
+SUBSCRIPTION_FAULTS = (Fault.MISTYPED_SUBSCRIPTION, Fault.DELETED_HANDLER)
 
 
 class Cleanup(StrEnum):
     """What the team does about the missing events after a repair."""
 
-    RESEND = "resent in Relay"
-    REDELIVER = "redelivered by the vendor"
+    RESEND = "resent with the commands that Relay printed"
+    REDELIVER = "redelivered by the sender"
     DISCARD = "discarded"
 
 
@@ -54,6 +75,10 @@ class Habit(StrEnum):
     PAUSE = "the team pauses the endpoint for days"
     FILTER = "a filter excludes every event"
     SCHEDULE = "events are scheduled days ahead"
+    SHORT_KEYS = "the producer replaces its ten-day key just in time"
+    SPARE_KEY = "an unused key expires"
+    OWN_KEY = "the customer keeps trying its own expired key"
+    OTHER_PROJECT = "one type belongs to another project"
 
 
 @dataclass(frozen=True)
@@ -61,6 +86,8 @@ class Flow:
     """One sender's events to one endpoint. Times are hours. Without a `vendor`, the sender is the team's own program.
 
     The fault lasts from `start` until `repair`. A partial fault strikes one event in `one_in`.
+    The endpoint subscribes to `channel`, and moves to the new version at `moves_at`. `has_address` is whether its
+    customer has an email address. `key_days` is the lifetime of a key that expires at `start`.
     """
 
     name: str
@@ -76,6 +103,19 @@ class Flow:
     cleanup: Cleanup | None = None
     cleanup_at: int = NEVER
     habits: tuple[Habit, ...] = ()
+    is_ordered: bool = False
+    has_address: bool = False
+    channel: str | None = None
+    moves_at: int = NEVER
+    key_days: int = 0
+
+    @property
+    def cleans_up_at(self):
+        return min(self.cleanup_at, HOURS) if self.cleanup else HOURS
+
+    @property
+    def resends(self):
+        return self.fault is not None and self.cleanup in (Cleanup.RESEND, None)
 
     def __str__(self):
         sender = f"{self.name} ({self.team}, {len(self.sends)} events from {self.vendor or 'its own program'})"
@@ -114,7 +154,29 @@ class Stories:
             self.late_secret(),
             self.lost_handler(),
             self.mistyped_subscription(),
+            self.wrong_url(vendor=self.chance.choice([None, self._vendor()])),
+            self.wrong_script(vendor=self.chance.choice([None, self._vendor()])),
+            self.discarded_event(),
+            self.expired_key(days=self.chance.choice([12, 13])),
+            self.expired_key(days=self.chance.choice([15, 90])),
         ]
+
+    def of_customers(self):
+        """Return the stories of the organizations with two payload versions, by their flows' names."""
+        gone_at = self.chance.randrange(DAY, 3 * DAY)
+        return {
+            "hoopoe": self.long_outage(self.chance.choice([502, 404, "connect_refused"])),
+            "lapwing": self.long_outage(self.chance.choice([502, 410]), has_address=True),
+            "mallard": self.long_outage(429, is_ordered=False),
+            "nuthatch": self.long_outage(410, start=gone_at, is_ordered=True),
+            "ortolan": self.long_outage(410, start=gone_at + 12, repair=NEVER, cleanup_at=NEVER),
+            "pelican": self.wrong_url(has_address=self.chance.choice([True, False])),
+            "puffin": self.wrong_script(),
+            "redstart": self._prompt_repair(Fault.MISTYPED_SUBSCRIPTION),
+            "siskin": self.old_channel(),
+            "tanager": {"sends": every(DAY), "channel": OLD, "moves_at": self.chance.randrange(2 * DAY, 12 * DAY)},
+            "vireo": {"sends": every(DAY), "channel": OLD, "moves_at": NEVER},
+        }
 
     def outage(self, vendor):
         response = self.chance.choice([503, 500, 404, 410, "connect_refused"])
@@ -170,6 +232,47 @@ class Stories:
     def mistyped_subscription(self):
         return self._late_repair(Fault.MISTYPED_SUBSCRIPTION)
 
+    def wrong_url(self, **fields):
+        response = self.chance.choice([404, 410, 503, "connect_refused"])
+        return self._prompt_repair(Fault.WRONG_URL, response=response, **fields)
+
+    def wrong_script(self, **fields):
+        fault = self.chance.choice([Fault.WRONG_SCRIPT, Fault.CRASHING_SCRIPT])
+        return self._prompt_repair(fault, response=self.chance.choice([400, 500]), **fields)
+
+    def discarded_event(self):
+        start = self.chance.randrange(6, 4 * DAY)
+        fields = {"repair": start + 1, "cleanup": Cleanup.DISCARD, "cleanup_at": start + 3}
+        return self._story(Fault.BAD_EVENTS, response=422, start=start, sends=(0, start - 1, start), **fields)
+
+    def expired_key(self, days):
+        start = self.chance.randrange(8 * DAY, 9 * DAY)
+        repair = start + self.chance.randrange(2 * DAY, 3 * DAY)
+        fields = {"cleanup": Cleanup.REDELIVER, "cleanup_at": repair, "sends": every(self.chance.choice([6, 9]))}
+        return self._story(Fault.EXPIRED_KEY, key_days=days, start=start, repair=repair, **fields)
+
+    def long_outage(self, response, **fields):
+        return self._prompt_repair(Fault.OUTAGE, min_days=7, response=response, **fields)
+
+    def old_channel(self):
+        story = self._prompt_repair(Fault.OLD_CHANNEL, min_days=4, channel=NEW, is_ordered=False)
+        story["sends"] = every(8, first=self.chance.choice([0, story["start"]]))
+        story["cleanup"] = self.chance.choice([Cleanup.REDELIVER, Cleanup.RESEND])
+        return story
+
+    def _prompt_repair(self, fault, min_days=1, **fields):
+        start = self.chance.randrange(DAY, 4 * DAY)
+        repair = start + self.chance.randrange(min_days * DAY, 9 * DAY)
+        drawn = {
+            "start": start,
+            "repair": repair,
+            "sends": every(self.chance.randrange(11, 17)),
+            "cleanup": Cleanup.RESEND,
+            "cleanup_at": repair + self.chance.choice([0, 0, 2, 20]),
+            "is_ordered": self.chance.random() < 0.4,
+        }
+        return self._story(fault, **(drawn | fields))
+
     def _late_repair(self, fault, **fields):
         start = self.chance.randrange(6, 4 * DAY)
         repair = start + self.chance.randrange(4 * DAY, 12 * DAY)
@@ -203,14 +306,26 @@ def untidy_flows(chance):
         Flow("dunlin", UNTIDY, every(12), chance.choice([None, vendor]), habits=(Habit.PAUSE,)),
         Flow("falcon", UNTIDY, every(20), chance.choice([None, vendor]), habits=(Habit.FILTER,)),
         Flow("gannet", UNTIDY, every(20), habits=(Habit.SCHEDULE,)),
+        Flow("harrier", UNTIDY, every(20), habits=(Habit.SHORT_KEYS, Habit.SPARE_KEY)),
+        Flow("wagtail", PROJECTS, every(20), customer="cus_wagtail", channel="shop", habits=(Habit.OTHER_PROJECT,)),
+        Flow("warbler", PROJECTS, every(30), customer="cus_warbler", channel="blog", habits=(Habit.OWN_KEY,)),
     ]
+
+
+def versioned_flows(chance):
+    flows = []
+    for name, story in Stories(chance).of_customers().items():
+        version = {"channel": chance.choice([OLD, OLD, NEW]), "moves_at": chance.randrange(6, HOURS)}
+        team = OUTAGES if story.get("fault") in (Fault.OUTAGE, None) else MISTAKES
+        flows.append(Flow(name, team, customer=f"cus_{name}", **(version | story)))
+    return flows
 
 
 def customers_flows():
     """Return fixed stories, so that their emails can be compared with a release's."""
 
     def flow(name, sends, **fields):
-        return Flow(name, ORGANIZATION, sends, customer=f"cus_{name}", **fields)
+        return Flow(name, ORGANIZATION, sends, customer=f"cus_{name}", has_address=True, **fields)
 
     rush = 8 * every(1, 250, 280)
     return [
@@ -230,5 +345,5 @@ def plan_flows(seed):
     flows = []
     for number, (name, story) in enumerate(zip(NAMES, stories, strict=True)):
         flows.append(Flow(name, TEAMS[number % len(TEAMS)], **story))
-    flows += untidy_flows(chance)
+    flows += untidy_flows(chance) + versioned_flows(chance)
     return flows + customers_flows() if seed == CUSTOMERS_SEED else flows

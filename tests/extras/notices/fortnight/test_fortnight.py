@@ -5,8 +5,6 @@ from functools import partial
 
 import pytest
 
-from relay.domain.auth.secret import Secret
-from relay.extras.notices.smtp import Mailer, SmtpServer
 from tests.extras.notices.fortnight.oracle import find_violations
 from tests.extras.notices.fortnight.plan import plan_flows
 from tests.extras.notices.fortnight.views import Views
@@ -15,7 +13,7 @@ from tests.extras.notices.simulation import advancing_server
 from tests.gateway.api import harness as harness_module
 from tests.gateway.api.harness import Harness, Resources, open_sandboxes
 from tests.support.asgi import served
-from tests.support.servers.mail import SENDER, Inbox
+from tests.support.servers.mail import Inbox
 
 SEED, COUNT = os.environ.get("RELAY_FORTNIGHT_SEED"), int(os.environ.get("RELAY_FORTNIGHT_SEEDS", "1"))
 SEEDS = [int(SEED)] if SEED else list(range(1, COUNT + 1))
@@ -46,12 +44,10 @@ async def harness(advancing, monkeypatch):
 async def test_reports_match_what_arrived(advancing, harness, seed):
     _, clock = advancing
     flows, inbox = plan_flows(seed), Inbox()
-    mailer = Mailer(SmtpServer.from_url(Secret(inbox.url())), SENDER, "")
     with inbox.serving():
         async with served(harness.app) as address:
-            world = World(harness, clock, mailer, Views(harness, advancing_runtime(clock), address))
+            world = World(harness, clock, inbox, Views(harness, advancing_runtime(clock), address))
             await world.run(flows)
-    world.history.emails.update(message["To"].partition("@")[0] for message in inbox.messages)
 
     if violations := find_violations(flows, world.history):
         pytest.fail("\n".join([f"Repeat this with `make fortnight SEED={seed}`.", *violations]), pytrace=False)

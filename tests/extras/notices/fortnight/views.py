@@ -31,7 +31,7 @@ class Views:
 
     def __init__(self, harness, runtime, address):
         self._console = ConsoleHarness.wrapping(harness, runtime)
-        self._url = "http://{}:{}".format(*address)
+        self.url = "http://{}:{}".format(*address)
 
     async def read(self, key):
         return {
@@ -54,7 +54,7 @@ class Views:
         return section
 
     async def _doctor(self, key):
-        settings = read({"RELAY_URL": self._url, "RELAY_API_KEY": key})
+        settings = read({"RELAY_URL": self.url, "RELAY_API_KEY": key})
         api = open_api(settings, trust_env=False, verify=NO_CA_CONTEXT, within=DEADLINE)
         findings = await diagnose_through_api(api, None)
         assert "api" not in {finding.check for finding in findings}, findings
@@ -65,7 +65,7 @@ class Views:
 
     def _mcp(self, key):
         options = {"headers": [bearer(key)], "timeout": DEADLINE, "trust_env": False, "verify": NO_CA_CONTEXT}
-        with httpx.Client(base_url=self._url, **options) as http:
+        with httpx.Client(base_url=self.url, **options) as http:
             response = list_problems(Reader(ApiClient(http), None, OutputRedactor(key, payloads=False)))
         unhealthy = [endpoint for endpoint in response["unhealthy_endpoints"] if endpoint["state"] != "paused"]
         return json.dumps([response["problems"], unhealthy])
