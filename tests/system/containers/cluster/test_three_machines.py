@@ -89,6 +89,8 @@ def moved(engine, receiver, tmp_path_factory):
 def install(server, receiver):
     server.run("mkdir /etc/relay")
     server.append(SETTINGS, f"RELAY_PUBLIC_URL=https://{HOST}\nRELAY_EGRESS_ALLOW_HOSTS={receiver.address}")
+    # The hosts share one disk, so a healthy standby can need more than the default. The vendor never retries.
+    server.append(SETTINGS, "RELAY_JOURNAL_TIMEOUT_MS=3000")
     server.append("/etc/relay/restic.env", f"RESTIC_REPOSITORY={REPOSITORY}\nRESTIC_PASSWORD=not $a secret")
     output = server.install(f"{HOST} 127.0.0.1 {NETWORK}").stdout
     server.variables["RELAY_API_KEY"] = re.search(r"export RELAY_API_KEY=(\S+)", output)[1]
