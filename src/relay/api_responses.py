@@ -737,6 +737,7 @@ class RecoveryShown(TypedDict):
     scope: RecoveryScope
     endpoint_id: str | None
     since: str
+    missing_since: NotRequired[str | None]
     dry_run: bool
     count: int
     redriven: int

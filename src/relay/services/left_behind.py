@@ -1,4 +1,4 @@
-"""Warn of the events that a repair left behind, with the commands that send them.
+"""Warn of the events that a repair left behind, with the command that sends them.
 
 `relay.domain.delivery.left_behind` has the rule. The repair is already saved, so a failed search is only a warning.
 """
@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.delivery.left_behind import LeftBehind, Remedy, Resend, plan_resends
+from relay.domain.delivery.left_behind import LeftBehind, plan_recovery
 from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
 from relay.domain.plurals import count_of
 from relay.services.context import Context, query
@@ -20,13 +20,8 @@ from relay.store.sources.source_rows import SourceRow
 from relay.web import timestamps
 from relay.wording.commands import Name, command_line
 from relay.wording.customers import tenant_option
-from relay.wording.left_behind import OVERTAKEN, SEPARATELY_ORDERED, describe_omission, describe_resend
+from relay.wording.left_behind import OVERTAKEN, describe_left_behind, describe_omission
 
-_COMMANDS = {
-    Remedy.RECOVER: ("recover",),
-    Remedy.MISSING: ("events", "resend", "--status", "missing"),
-    Remedy.DEAD: ("events", "resend", "--state", "dead", "--reason", "endpoint_disabled"),
-}
 _UNCHECKED = "The change was saved, but the database was too busy to check for missed events."
 
 
@@ -49,7 +44,7 @@ async def get_left_behind(ctx: Context, endpoint_id: UUID) -> LeftBehind | None:
 async def _find(ctx: Context, endpoint: Endpoint) -> LeftBehind:
     rule = rule_of(endpoint.tenant, endpoint.id, endpoint.config)
     history, found = await search_left_behind(ctx.deps.database, endpoint, rule, ctx.deps.runtime.entropy)
-    return plan_resends(history, found, is_active=endpoint.state is EndpointState.ACTIVE)
+    return plan_recovery(history, found, ctx.deps.runtime.now(), is_active=endpoint.state is EndpointState.ACTIVE)
 
 
 async def warn_of_missed_events(ctx: Context, endpoint: Endpoint) -> list[str]:
@@ -65,15 +60,15 @@ async def warn_of_missed_events(ctx: Context, endpoint: Endpoint) -> list[str]:
         stopped = f"The endpoint has undelivered events, but is still {endpoint.state}."
         return [RepairWarning(f"{stopped} Run {resume}, which names the next step.")]
     warnings = []
-    for resend in left.resends:
-        command = _command(ctx, *_COMMANDS[resend.remedy], "--endpoint", reference, *_period(resend))
-        pronoun = "it" if resend.count == 1 and left.is_complete else "them"
-        warnings.append(f"{describe_resend(resend, left.is_complete)} To send {pronoun}, run {command}.")
-    if warnings and endpoint.config.ordering is not Ordering.NONE:
-        if endpoint.state is EndpointState.ACTIVE:
+    if left.since is not None:
+        period = ["--since", timestamps.write(left.since)]
+        if left.missing_since is not None:
+            period += ["--missing-since", timestamps.write(left.missing_since)]
+        command = _command(ctx, "recover", "--endpoint", reference, *period)
+        pronoun = "it" if left.count == 1 and left.is_complete else "them"
+        warnings.append(f"{describe_left_behind(left)} To send {pronoun}, run {command}.")
+        if endpoint.config.ordering is not Ordering.NONE and endpoint.state is EndpointState.ACTIVE:
             warnings[0] += f" {OVERTAKEN}"
-        if len(warnings) > 1:
-            warnings[-1] += f" {SEPARATELY_ORDERED}"
     if left.omitted_until:
         warnings.append(describe_omission(timestamps.write(left.omitted_until)))
     return [RepairWarning(warning) for warning in warnings]
@@ -104,11 +99,6 @@ def warn_of_skipping(ctx: Context, endpoints: Mapping[UUID, str]) -> list[str]:
             f"Run {resume}, which names the next step."
         )
     return warnings
-
-
-def _period(resend: Resend) -> list[str]:
-    until = ["--until", timestamps.write(resend.until)] if resend.until else []
-    return ["--since", timestamps.write(resend.since), *until]
 
 
 def _command(ctx: Context, *arguments: str) -> str:

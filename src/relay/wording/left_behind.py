@@ -2,28 +2,22 @@
 
 from __future__ import annotations
 
-from relay.domain.delivery.left_behind import Remedy, Resend
+from relay.domain.delivery.left_behind import LeftBehind
 from relay.domain.plurals import count_of
 
 OVERTAKEN = "Until then, newer events can arrive first."
-SEPARATELY_ORDERED = "Each command keeps the order only among its own events."
-
-_CAUSES = {
-    Remedy.RECOVER: "did not reach this endpoint because of failures",
-    Remedy.MISSING: "arrived while this endpoint was not subscribed, or was turned off",
-    Remedy.DEAD: "failed because someone disabled this endpoint",
-}
 
 
-def describe_resend(resend: Resend, is_complete: bool) -> str:
-    if not resend.count:
+def describe_left_behind(left: LeftBehind) -> str:
+    if not left.count:
         return "This endpoint may have missed events. There were too many to check them all."
-    sentence = f"{count_of(resend.count, 'event')} {_CAUSES[resend.remedy]}."
-    return sentence if is_complete else f"At least {sentence} There were too many to check them all."
+    cause = "was unsubscribed, turned off or failing" if left.missing_since else "was failing"
+    sentence = f"{count_of(left.count, 'event')} did not reach this endpoint while it {cause}."
+    return sentence if left.is_complete else f"At least {sentence} There were too many to check them all."
 
 
 def describe_omission(until: str) -> str:
     return (
         f"The endpoint may lack events up to {until}. Check them one by one, because some events of that time "
-        "may have been discarded, or delivered on an earlier channel."
+        "may have been delivered on an earlier channel."
     )

@@ -1,11 +1,11 @@
-"""Test the choice of resends after a repair. Times are minutes since the endpoint's creation."""
+"""Test the choice of a recovery after a repair. Times are minutes since the endpoint's creation."""
 
 from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
-from relay.domain.delivery.left_behind import Found, History, Remedy, Resend, is_repair, plan_resends
+from relay.domain.delivery.left_behind import Found, History, is_repair, plan_recovery
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.ids import EPOCH
 
@@ -21,39 +21,34 @@ def test_a_change_of_channels_is_no_repair():
 
 
 @pytest.mark.parametrize(
-    ("missing", "discarded", "channel_added", "periods", "omitted"),
+    ("channel_added", "unchecked_until", "count", "since", "omitted"),
     [
-        ([1, 2, 4], [3], None, [(2, 1, 3), (1, 4, None)], None),
-        ([1, 2], [1], None, [(1, 2, None)], 1),
-        ([1, 3], [], 2, [(1, 3, None)], 1),
-        ([1, 3, 5, 7], [2, 4, 6], None, [(1, 3, 4), (1, 5, 6), (1, 7, None)], 1),
+        (None, None, 2, 6, None),
+        (7, None, 1, 8, 6),
+        (9, None, 0, None, 8),
+        (None, 5, 2, 0, None),
+        (2, 5, 2, 2, 2),
+        (7, 5, 1, 8, 6),
     ],
 )
-def test_periods_avoid_discarded_events_and_old_channels(missing, discarded, channel_added, periods, omitted):
+def test_missing_events_start_after_the_last_new_channel(channel_added, unchecked_until, count, since, omitted):
     history = History(missing_since=at(0), channel_added_at=at(channel_added))
-    left = plan_resends(history, Found(missing=[*map(at, missing)], discarded=[*map(at, discarded)]), is_active=True)
-    assert left.resends == [Resend(Remedy.MISSING, count, at(since), at(until)) for count, since, until in periods]
-    assert left.omitted_until == at(omitted)
-
-
-@pytest.mark.parametrize(("discard", "since", "omitted"), [(None, 0, None), (2, 2, 2), (9, 7, 5)])
-def test_unchecked_events_are_covered_back_to_the_last_discard(discard, since, omitted):
-    history = History(missing_since=at(0), discarded_at=at(discard))
-    left = plan_resends(history, Found(missing=[at(7)], unchecked_until=at(5)), is_active=True)
-    assert left.resends == [Resend(Remedy.MISSING, 1, at(since))]
-    assert (left.omitted_until, left.is_complete) == (at(omitted), False)
+    found = Found(missing=[at(6), at(8)], unchecked_until=at(unchecked_until))
+    left = plan_recovery(history, found, at(10), is_active=True)
+    assert (left.count, left.missing_since, left.omitted_until) == (count, at(since), at(omitted))
+    assert left.is_complete is (unchecked_until is None)
 
 
 @pytest.mark.parametrize("is_recent", [True, False])
 def test_unchecked_outage_is_suspected_only_if_it_is_recent(is_recent):
     history = History(outage_since=at(1), has_recent_outage=is_recent)
-    left = plan_resends(history, Found(unchecked_until=at(5)), is_active=True)
-    assert left.resends == ([Resend(Remedy.RECOVER, 0, at(1))] if is_recent else [])
+    left = plan_recovery(history, Found(unchecked_until=at(5)), at(10), is_active=True)
+    assert (left.count, left.since) == (0, at(1) if is_recent else None)
 
 
 @pytest.mark.parametrize("by_relay", [True, False])
 def test_stopped_endpoint_is_enabled_first(by_relay):
     found = Found(dead=[at(1)], recoverable=[at(2)])
-    left = plan_resends(History(is_disabled_by_relay=by_relay), found, is_active=False)
-    assert [resend.remedy for resend in left.resends] == [Remedy.RECOVER, Remedy.DEAD]
+    left = plan_recovery(History(is_disabled_by_relay=by_relay), found, at(10), is_active=False)
+    assert (left.count, left.since, left.missing_since) == (2, at(1), at(10))
     assert left.needs_resume != by_relay

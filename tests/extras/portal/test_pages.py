@@ -364,22 +364,20 @@ async def test_manual_disabling_leads_to_the_replays_that_send_what_was_missed(h
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
 
 
-@pytest.mark.parametrize(("cause", "actions"), [("failing", ["recover"]), ("manual", ["replay", "replay"])])
-async def test_buttons_after_a_resume_send_what_was_missed(harness, organization, cause, actions):
+@pytest.mark.parametrize("cause", ["failing", "manual"])
+async def test_button_after_a_resume_sends_what_was_missed(harness, organization, cause):
     token = (await new_session(organization))["token"]
     organization.act_in("ada")
     endpoint, missed = await outage(harness, cause=cause)
     ada = Customer(create_portal(harness.api.state.deps), token, {})
     path = f"{BASE}/endpoints/{endpoint['id']}"
     page = await ada.open("GET", (await ada.open("POST", f"{path}/resume")).location)
-    for action in actions:
-        assert f"{path}/{action}" in page.values("action")
-        first_offer = page.markup.partition("data-left-behind")[2].partition("</form>")[0]
-        fields = dict(re.findall(r'name="(\w+)" value="([^"]*)"', first_offer))
-        started = await ada.open("POST", f"{path}/{action}", **fields)
-        await finish_replay(harness)
-        await finish(harness, "/v1" + started.location.removeprefix(BASE))
-        page = await ada.open("GET", path)
+    assert f"{path}/recover" in page.values("action")
+    offer = page.markup.partition("data-left-behind")[2].partition("</form>")[0]
+    fields = dict(re.findall(r'name="(\w+)" value="([^"]*)"', offer))
+    started = await ada.open("POST", f"{path}/recover", **fields)
+    await finish(harness, "/v1" + started.location.removeprefix(BASE))
+    page = await ada.open("GET", (await ada.open("POST", f"{path}/resume")).location)
     assert "data-left-behind" not in page.markup
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
 

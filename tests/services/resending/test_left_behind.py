@@ -12,7 +12,7 @@ from relay.store.recoveries.left_behind import MAX_EVENTS
 from tests.cli.conftest import Shell
 from tests.services.ordering.ordered_events import drain
 from tests.services.resending.recoveries import ordered_outage, outage, step
-from tests.services.resending.replays import finish, pending
+from tests.services.resending.replays import pending
 from tests.support.asgi import call, served
 from tests.support.failing import exhaust, fail, succeed, sweep
 from tests.support.vendor_requests import signed_request
@@ -35,11 +35,10 @@ class Operator:
         """Run a command, then those that it prints, and so on. Return the first word of each printed one."""
         followed = []
         for command in await self.run(line):
-            is_job = command.startswith("recover") or "--status" in command
+            is_job = command.startswith("recover")
             followed += [command.split()[0], *await self.follow(f"{command} --no-wait" if is_job else command)]
             while await step(self.harness):
                 pass
-            await finish(self.harness)
         return followed
 
 
@@ -65,8 +64,8 @@ async def post_alone(harness, *arguments, **headers):
     [
         ("failing", "resume", ["recover"]),
         ("gone", f"update --url {NEW_URL}", ["recover"]),
-        ("manual", "resume", ["events", "events"]),
-        ("manual", f"update --url {NEW_URL}", ["endpoints", "events", "events"]),
+        ("manual", "resume", ["recover"]),
+        ("manual", f"update --url {NEW_URL}", ["endpoints", "recover"]),
     ],
 )
 async def test_disabled_endpoint_gets_what_it_missed(harness, operator, cause, repair, expected):
@@ -82,6 +81,31 @@ async def test_ordered_endpoint_keeps_its_order(harness, operator):
     await operator.run(f"endpoints update {endpoint['id']} --url {NEW_URL}")
     assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover"]
     assert await drain(harness) == [event["event_id"] for event in missed]
+
+
+async def test_failed_and_unsubscribed_events_keep_their_order(harness, operator):
+    endpoint = await harness.create(event_types=["invoice.paid"], ordering="endpoint")
+    events = [await post_alone(harness, event_type) for event_type in ("invoice.sent", "invoice.paid") * 2]
+    await harness.sql("select from advance_order_keys(100, '')")
+    await exhaust(harness)
+    assert await operator.follow(f"endpoints update {endpoint['id']} --event-type 'invoice.*'") == ["recover"]
+    assert await drain(harness) == [event["event_id"] for event in events]
+
+
+async def test_missing_events_need_an_endpoint(harness):
+    since = "2026-01-01T00:00:00Z"
+    reply = await harness.send("POST", "/v1/recoveries", {"since": since, "missing_since": since})
+    assert [error["pointer"] for error in reply.json()["errors"]] == ["/missing_since"]
+
+
+async def test_missing_events_come_only_in_the_endpoints_version(harness, organization, operator):
+    organization.act_in()
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": {"channels": ["v1"]}})
+    organization.act_in("ada")
+    endpoint = await harness.create(event_types=["paid"])
+    own, _ = [await post_alone(harness, relay_channels=channel) for channel in ("v1", "v2")]
+    await operator.follow(f"endpoints update {endpoint['id']} --event-type invoice.paid")
+    assert (await pending(harness, endpoint)).keys() == receipts([own])
 
 
 async def test_bulk_update_restarts_only_the_undelivered_events(harness, operator):
@@ -130,7 +154,7 @@ async def test_resume_covers_a_subscription_that_changed_during_the_outage(harne
     endpoint, missed = await outage(harness, event_types=["invoice.paid"])
     missed.append(await harness.post_event("invoice.sent"))
     await operator.run(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
-    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover", "events"]
+    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover"]
     assert (await pending(harness, endpoint)).keys() == receipts(missed)
 
 

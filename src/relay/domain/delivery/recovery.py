@@ -69,6 +69,7 @@ class RecoverySpec:
     endpoint_id: UUID | None
     since: datetime
     dry_run: bool
+    missing_since: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +90,7 @@ class ManualDisabling:
     """Whether a user has disabled an endpoint, now or in the past.
 
     A disabled endpoint either holds new deliveries for later, or skips the events, which then get no delivery. A
-    recovery does not send the events that were skipped by a user's choice. For those, resend the period (a replay).
+    recovery sends the events that were skipped by a user's choice only if it has `missing_since`.
     """
 
     is_current: bool

@@ -33,11 +33,18 @@ class RecoveryQuery(BaseModel):
 class RecoveryNew(RequestModel):
     """The outage to recover from."""
 
-    model_config = request_config({"since": "2026-11-23T00:00:00Z"}, nullable=("endpoint",))
+    model_config = request_config({"since": "2026-11-23T00:00:00Z"}, nullable=("endpoint", "missing_since"))
 
     since: TimestampInput = Field(description="Recover events that were dead-lettered or skipped from this time on.")
     endpoint: Reference | None = Field(
         None, description="Recover only the endpoint with this id or name, even if its receiver disabled it."
+    )
+    missing_since: TimestampInput | None = Field(
+        None,
+        description=(
+            "With `endpoint`, also send the events from this time on that match its current subscription but were "
+            "never queued for it. The dead letters that a user caused by disabling it are then included too."
+        ),
     )
     include_customers: bool = Field(
         False, strict=True, description="Include the tenant's customers, if any. Unlike `tenant=*`, any key can use it."
@@ -67,10 +74,11 @@ class RecoveryShown(ResponseModel):
     scope: RecoveryScope
     endpoint_id: EndpointText | None
     since: Timestamp
+    missing_since: Timestamp | None = None
     dry_run: bool
     count: int = Field(description="The number of deliveries queued so far: `redriven` plus `replayed`.")
     redriven: int = Field(description="Dead letters, and deliveries that were waiting for a retry.")
-    replayed: int = Field(description="Events that were skipped while their endpoint was disabled.")
+    replayed: int = Field(description="Events that were skipped while their endpoint was disabled, or were missing.")
     expired: int = Field(description="Events that were not sent because their payloads had expired or were erased.")
     maybe_outdated: int = Field(
         default=0, description="Events that were not sent because a `latest_only` endpoint may have a later one."
@@ -92,6 +100,7 @@ class RecoveryShown(ResponseModel):
             scope=spec.scope,
             endpoint_id=None if spec.endpoint_id is None else ids.write(ids.ENDPOINT, spec.endpoint_id),
             since=timestamps.write(spec.since),
+            missing_since=timestamps.write_optional(spec.missing_since),
             dry_run=spec.dry_run,
             count=counts.queued,
             redriven=counts.redriven,

@@ -31,6 +31,8 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     now = ctx.deps.runtime.now()
     if new.since > now + MAX_CLOCK_SKEW:
         raise invalid_field("since", "This time is in the future. Use a time before the outage began.")
+    if new.missing_since is not None and new.endpoint is None:
+        raise invalid_field("missing_since", "Name the endpoint that missed the events.")
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     resolved = await ctx.resolve_tenants(tenants)
     if isinstance(resolved, str):  # One tenant
@@ -46,7 +48,8 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
         covered = [found.config async for found in all_endpoints(ctx, tenant) if endpoint_id in (None, found.id)]
         await ctx.use_storage(*map(kept_while_disabled, covered), changes=len(covered))
     since = min(max(new.since, ids.EPOCH), now)  # Clamp the time to the period from 1970 until now.
-    spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
+    missing_since = None if new.missing_since is None else max(new.missing_since, ids.EPOCH)
+    spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run, missing_since)
     try:
         recovery = await ctx.deps.store(RecoveryStore).create(ctx.new_id(), spec, ctx.author)
     except NoSuchTenant:

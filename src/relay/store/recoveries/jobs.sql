@@ -9,11 +9,17 @@ union all
 select e.tenant, e.id from endpoints e where e.tenant = $1 and e.name = $4 and e.removed_at is null;
 
 -- name: insert_recovery
--- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name, is_restricted
+-- parameters: id, tenant, scope, endpoint_id, since, missing_since, dry_run, actor, actor_tenant, user_name, is_restricted
 -- index:
-insert into recoveries (id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name, is_restricted)
-values ($id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant, $user_name, $is_restricted)
+insert into recoveries (id, tenant, scope, endpoint_id, since, missing_since, dry_run, actor, actor_tenant, user_name, is_restricted)
+values ($id, $tenant, $scope, $endpoint_id, $since, $missing_since, $dry_run, $actor, $actor_tenant, $user_name, $is_restricted)
 returning *, null::text as task_error;
+
+-- name: may_ignore_missing_since
+-- parameters:
+-- index:
+-- 0.7.0 would run the job without it. A job is brief, so it raises no fence against a rollback. Remove in 0.9.0
+select oldest_running_schema() < release_schema('0.8.0');
 
 -- name: get_recovery
 -- parameters: tenant, the caller's scope, id
@@ -59,7 +65,7 @@ union (select t.id from tenants t where $2 = 'installation' and t.id > $3 order 
 order by id limit $4;
 
 -- name: add_recovery_tasks
--- parameters: recovery, tenants text[], endpoint or null, since
+-- parameters: recovery, tenants text[], endpoint or null, since, whether it covers missing events
 -- index: deliveries_dead_endpoint, deliveries_pending
 -- Add a task for each endpoint that is stopped or blocked, or has skipped events, dead letters or scheduled retries.
 -- For a named endpoint, an overdue retry counts too, because it would keep its old script.
@@ -68,7 +74,7 @@ with added as (
     select $1, t.id, e.id from unnest($2::text[]) as t (id)
     cross join lateral (select * from endpoints e0 where e0.tenant = t.id and e0.removed_at is null offset 0) e
     where e.id = coalesce($3, e.id)
-      and (e.status <> 'active' or (select s.breaker <> 'closed' from state_of(e.id) s)
+      and ($5::boolean or e.status <> 'active' or (select s.breaker <> 'closed' from state_of(e.id) s)
            or exists (select from periods_to_recover(e.id, $4) offset 0)
            or (select true from deliveries d
                where (d.endpoint_id, d.dead_at) >= (e.id, $4) and d.endpoint_id <= e.id

@@ -65,10 +65,13 @@ class _Search:
         self.found.has_more_failures = len(rows) >= MAX_EVENTS
         failures = {row["receipt_id"]: row for row in rows if row["has_failed"]}
         deliveries = await self._sendable(list(failures))
-        selected = await self._sql.fetch("select_recoverable", list(deliveries.values()), [], ids.EPOCH, None)
+        covers_missing = False
+        selected = await self._sql.fetch(
+            "select_recoverable", list(deliveries.values()), [], ids.EPOCH, None, covers_missing
+        )
         recoverable = {row["receipt_id"] for row in selected}
         for receipt in deliveries:
-            # The commands select dead letters by `dead_at`, which is the earlier time if the clock was set back.
+            # A recovery selects dead letters by `dead_at`, which is the earlier time if the clock was set back.
             time = min(_arrival(receipt), failures[receipt]["dead_at"] or _arrival(receipt))
             if receipt in recoverable:
                 self.found.recoverable.append(time)
@@ -99,9 +102,7 @@ class _Search:
             matched = (matched | skipped).intersection(in_any_version)
         for row in await self._sql.fetch("describe_missed", self._rule.endpoint_id, list(matched)):
             time, was_skipped = _arrival(row["id"]), row["id"] in skipped
-            if row["is_discarded"]:
-                self.found.discarded.append(time)
-            elif was_skipped and row["is_in_outage"]:
+            if was_skipped and row["is_in_outage"]:
                 self.found.recoverable.append(time)
             elif was_skipped or self._history.is_widened:
                 self.found.missing.append(time)

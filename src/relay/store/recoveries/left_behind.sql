@@ -3,13 +3,12 @@
 -- name: read_repair_history
 -- parameters: tenant, endpoint, subject, created at, recent interval, max audit entries
 -- index: audit_page, disabled_periods_pkey
--- Return the fields of relay.domain.delivery.left_behind.History. Beyond the limit, assume a discard and a new channel.
+-- Return the fields of relay.domain.delivery.left_behind.History. Beyond the limit, assume a new channel.
 with scanned as materialized (
     select a.at, a.action, a.subject = $3 as is_own, case when a.subject = $3 then a.changes end as changes from audit a
     where a.tenant = $1 and a.at >= $4::timestamptz order by a.at desc, a.id desc limit $6::bigint
 ), logged as (
     select case when count(*) = $6 then min(s.at) end as unread_until,
-           max(s.at) filter (where s.action = 'dead_letters.discard') as discarded_at,
            max(s.at) filter (where s.is_own and s.action = 'endpoint.pause') as paused_at,
            max(s.at) filter (where s.is_own and s.action = 'endpoint.resume' and s.at < now() - $5::interval) as resumed_at
     from scanned s
@@ -46,7 +45,7 @@ select (select min(p.disabled_at) - interval '1 minute' from periods_to_recover(
        case when w.is_widened then $4
             when r.turned_off_at is not null then greatest($4, r.turned_off_at - interval '1 minute') end as missing_since,
        greatest(v.channel_added_at, l.unread_until) as channel_added_at,
-       greatest(l.discarded_at, l.unread_until) as discarded_at, has_default_channels($1) as has_versions
+       has_default_channels($1) as has_versions
 from logged l, changed c, versions v, recent r, lateral (
     -- A change during a recent stop is recent too, because nothing could be sent then.
     select (c.widened_at >= least(now() - $5, r.disabled_at,
@@ -75,9 +74,8 @@ where (r.tenant, r.id) >= ($1::text, $2::uuid) and r.tenant <= $1 order by r.ten
 -- name: describe_missed
 -- parameters: endpoint, receipts uuid[]
 -- index: receipts_pkey
--- An unrouted event that expired was not discarded by a user, but a recovery leaves it out too.
-select r.id, (r.expected = 0 and r.discarded > 0 and r.outcome <> 'expired') is true as is_discarded,
-       r.rules_version <@ any (array(select p.rules_versions from periods_to_recover($1, '-infinity') p))
-           and not (r.expected = 0 and r.discarded > 0) as is_in_outage
+-- A recovery leaves out an unrouted event that was discarded or has expired.
+select r.id, r.rules_version <@ any (array(select p.rules_versions from periods_to_recover($1, '-infinity') p)) as is_in_outage
 from unnest($2::uuid[]) as w (id)
-cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r;
+cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
+where not (r.expected = 0 and r.discarded > 0);

@@ -19,7 +19,8 @@ create table recoveries (
     failures integer not null default 0,  -- The consecutive steps that failed.
     last_error text,
     user_name text,
-    is_restricted boolean not null default false  -- Whether it uses its customer's quotas. See auth/quotas.py.
+    is_restricted boolean not null default false,  -- Whether it uses its customer's quotas. See auth/quotas.py.
+    missing_since timestamptz  -- From then on, it also sends the matching events that have no delivery.
 );
 create index recoveries_of_tenant on recoveries (tenant, created_at);
 create index recoveries_running on recoveries (next_step_at) where status = 'running';

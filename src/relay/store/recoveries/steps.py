@@ -55,7 +55,7 @@ class RecoverySteps(JobSteps):
         if not job["search_after"]:  # The first step also records the total number of tenants.
             counts.tenants = await on(connection).fetch_value("count_tenants_to_recover", tenant, scope)
         counts.found = await on(connection).fetch_value(
-            "add_recovery_tasks", job["id"], tenants, job["endpoint_id"], job["since"]
+            "add_recovery_tasks", job["id"], tenants, job["endpoint_id"], job["since"], job["missing_since"] is not None
         )
         await _add_counts(connection, job["id"], counts)
         last_tenant = tenants[-1] if len(tenants) == batch_size else None

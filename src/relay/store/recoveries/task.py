@@ -167,6 +167,7 @@ class TaskStep:
             before=ids.first_at(task["started_at"] + margin),
             skipped_from=skipped_from,
             skipped_before=skipped_before,
+            missing_from=ids.first_at(task["missing_since"]) if task["missing_since"] else None,
             limit=limits.listed,
         )
         self._counts.listed = page["added"]
@@ -182,12 +183,23 @@ class TaskStep:
         # Each of these two searches may stop early, and returns how many rows of the page it examined.
         skipped, examined = await sender.match_skipped(page, is_replayable)
         subscribed, counts.examined = await sender.match(page[:examined], is_replayable)
+        wanted = skipped.intersection(subscribed)
+        covers_missing = task["missing_since"] is not None
+        if covers_missing:
+            rule = endpoint_rule(task, channels_column="current_channels")
+            matched, counts.examined = await sender.match_rule(rule, page[: counts.examined], is_replayable)
+            wanted.update(receipt for receipt in matched if receipt >= ids.first_at(task["missing_since"]))
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
         existing_deliveries = [row["id"] for row in locked if row["id"]]
         without_delivery = {row["receipt_id"] for row in locked if not row["id"]}
-        needing_delivery = list(without_delivery.intersection(skipped, subscribed))
+        needing_delivery = list(without_delivery & wanted)
         selected = await on(connection).fetch(
-            "select_recoverable", existing_deliveries, needing_delivery, task["since"], task["created_at"]
+            "select_recoverable",
+            existing_deliveries,
+            needing_delivery,
+            task["since"],
+            task["created_at"],
+            covers_missing,
         )
         counts.redriven, counts.replayed, counts.expired = await sender.queue(selected)
         self.closed, counts.maybe_outdated = sender.closed, sender.maybe_outdated

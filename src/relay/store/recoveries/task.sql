@@ -5,9 +5,9 @@
 -- index: recovery_tasks_pkey, recoveries_pkey, endpoints_pkey
 -- `cause` is null unless the endpoint is disabled. With default channels, only those at the time of an event count.
 select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
-       c.endpoint_id is not null as is_named, c.user_name, c.is_restricted, now(),
+       c.endpoint_id is not null as is_named, c.user_name, c.is_restricted, c.missing_since, now(),
        e.name, e.event_types, e.filter::text, e.source, e.status = 'active' as is_active,
-       case when has_default_channels(t.tenant) then '{}' else e.channels end as channels,
+       case when has_default_channels(t.tenant) then '{}' else e.channels end as channels, e.channels as current_channels,
        e.ordering <> 'none' as is_ordered, e.latest_only and is_assigning_series(e.id) as is_assigning_series,
        e.removed_at is null and is_in_scope(t.tenant, c.tenant, c.scope) as is_in_scope,
        (select s.breaker <> 'closed' from state_of(e.id) s) as is_blocked,
@@ -49,10 +49,10 @@ from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as 
       from periods_to_recover($1, $2) p) s;
 
 -- name: list_recovery_events
--- parameters: task, tenant, endpoint, since, after, before, skipped_from, skipped_before, limit
+-- parameters: task, tenant, endpoint, since, after, before, skipped_from, skipped_before, missing_from, limit
 -- index: deliveries_to_dead, deliveries_to_unscheduled, receipts_page, journal_pkey
--- Add the next candidates to the task's list: dead letters, failed pending deliveries and skipped events. A delivery's
--- id starts like its receipt's, so one cursor serves all three scans. select_recoverable decides later, under locks.
+-- Add the next candidates to the task's list: dead letters, failed pending deliveries, skipped events and missing ones.
+-- A delivery's id starts like its receipt's, so one cursor serves all scans. select_recoverable decides later, under locks.
 with page as materialized (
     select c.receipt_id, c.journal_day, bool_or(c.is_wanted) as is_wanted from (
         (select d.receipt_id, d.journal_day,
@@ -70,6 +70,11 @@ with page as materialized (
          where $skipped_from::uuid is not null and (r.tenant, r.id) >= ($tenant, greatest($after, $skipped_from))
            and (r.tenant, r.id) < ($tenant, least($before, $skipped_before::uuid)) and r.id <> $after
          order by r.tenant, r.id limit $limit)
+        union all
+        (select r.id, r.journal_day, true from receipts r
+         where $missing_from::uuid is not null and (r.tenant, r.id) >= ($tenant, greatest($after, $missing_from))
+           and (r.tenant, r.id) < ($tenant, $before) and r.id <> $after
+         order by r.tenant, r.id limit $limit)
     ) c
     group by c.receipt_id, c.journal_day order by c.receipt_id limit $limit
 ), added as (
@@ -85,7 +90,7 @@ where t.id = $task
 returning (select count(*) from added) as added, (select count(*) from page) < $limit as is_last;
 
 -- name: select_recoverable
--- parameters: deliveries uuid[], receipts without a delivery uuid[], since, the recovery's start
+-- parameters: deliveries uuid[], receipts without a delivery uuid[], since, the recovery's start, whether it covers missing events
 -- index: deliveries_pkey, receipts_pkey
 select d.receipt_id, d.id from unnest($1::uuid[]) as w (id)
 cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
@@ -96,7 +101,7 @@ where (d.status = 'dead' and d.dead_at >= $3 and d.discarded_at is null
   -- It has never succeeded.
   and not exists (select from past_generations g where g.delivery_id = d.id and g.acked_at is not null offset 0)
   -- A user did not give it up by disabling the endpoint.
-  and (d.dead_reason is distinct from 'endpoint_disabled' or not exists (
+  and ($5::boolean or d.dead_reason is distinct from 'endpoint_disabled' or not exists (
       select from disabled_periods p
       where p.endpoint_id = d.endpoint_id and p.cause = 'manual'
         and d.dead_at between p.disabled_at and coalesce(p.enabled_at, 'infinity') offset 0))

@@ -30,10 +30,10 @@ from relay.store.journal.routing_rules import read_rule
 from relay.store.queue.ordering import replace_outdated
 
 
-def endpoint_rule(row: asyncpg.Record) -> Rule:
+def endpoint_rule(row: asyncpg.Record, channels_column: str = "channels") -> Rule:
     patterns = tuple(row["event_types"])
     return read_rule(
-        row["endpoint_id"], row["name"], row["tenant"], patterns, row["filter"], row["channels"], row["source"]
+        row["endpoint_id"], row["name"], row["tenant"], patterns, row["filter"], row[channels_column], row["source"]
     )
 
 
@@ -65,12 +65,12 @@ class EventSender:
 
         If payloads are large, only the first part of the page is examined. An erased event matches by its type alone.
         """
-        return await self._match(self._rule, page, includes)
+        return await self.match_rule(self._rule, page, includes)
 
     async def match_any_channel(
         self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
     ) -> tuple[list[UUID], int]:
-        return await self._match(replace(self._rule, channels=None), page, includes)
+        return await self.match_rule(replace(self._rule, channels=None), page, includes)
 
     async def match_skipped(
         self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
@@ -85,10 +85,10 @@ class EventSender:
             return set(), len(page)
         first, *later = subscriptions
         under_first = page[: later[0]["starts_at"]] if later else page
-        matched, examined = await self._match(endpoint_rule(first), under_first, includes)
+        matched, examined = await self.match_rule(endpoint_rule(first), under_first, includes)
         return set(matched).intersection(first["receipts"]), examined
 
-    async def _match(
+    async def match_rule(
         self, rule: Rule, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]
     ) -> tuple[list[UUID], int]:
         rules = RuleSet(version=0, rules=[rule])

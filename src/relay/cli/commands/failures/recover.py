@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 PATH = "/v1/recoveries"
 
-_FLAGS = {"since": "--since", "endpoint": "--endpoint"}
+_FLAGS = {"since": "--since", "endpoint": "--endpoint", "missing_since": "--missing-since"}
 
 
 @api_command(
@@ -36,6 +36,11 @@ _FLAGS = {"since": "--since", "endpoint": "--endpoint"}
 )
 @click.option("--since", type=TIMESTAMP, help=f"A time before the outage began: {TIME_FORMATS}.")
 @click.option("--endpoint", metavar="ID|NAME", help="Recover only this endpoint, even if its receiver disabled it.")
+@click.option(
+    "--missing-since",
+    type=TIMESTAMP,
+    help="With --endpoint, also send the events from this time on that it missed while unsubscribed or turned off.",
+)
 @click.option("--dry-run", is_flag=True, help="Count without changing anything.")
 @click.option("--no-wait", is_flag=True, help="Return without waiting for the recovery to end.")
 @click.option("--watch", metavar="ID", help="Show the progress of an earlier recovery.")

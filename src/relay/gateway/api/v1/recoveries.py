@@ -23,6 +23,7 @@ router = Router("recoveries")
     *BODY_ERRORS,
     ErrorCode.INVALID,
     ErrorCode.LIMIT_REACHED,
+    ErrorCode.UPGRADE_IN_PROGRESS,
     status=202,
 )
 async def create_recovery(

@@ -102,7 +102,12 @@ async def start(visit: PageVisit) -> Response:
     since = to_rfc3339(form.text("since"))
     if form.text("hours") in PERIODS:
         since = timestamps.write(visit.deps.runtime.now() - timedelta(hours=int(form.text("hours"))))
-    body = {"since": since, "dry_run": form.has("dry_run"), **target}
+    body = {
+        "since": since,
+        "missing_since": form.text("missing_since") or None,
+        "dry_run": form.has("dry_run"),
+        **target,
+    }
     try:
         new = parse_body(RecoveryNew, body)
         # A dry run does not use up the form's one-time token, so the user can go back and submit the form again.

@@ -32,6 +32,8 @@ async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Re
 async def start(visit: Visit) -> Response:
     endpoint = await current_endpoint(visit)
     body = {"endpoint": endpoint.id, "since": visit.form.get("since") or endpoint.created_at}
+    if missing_since := visit.form.get("missing_since"):
+        body["missing_since"] = missing_since
     try:
         recovery = await create_recovery(visit.client, parse_body(RecoveryNew, body))
     except ProblemError as rejection:
