@@ -76,6 +76,7 @@ FIELDS: dict[str, str] = {
     "abandoned": "The amount of work that was unfinished at shutdown.",
     "age_seconds": "The age of the last backup.",
     "failing": "Whether daily backups are failing.",
+    "lost": "Whether the database has no spare standby.",
     "size_bytes": "The size of the embedded database's volume.",
     "available_bytes": "The space for new events on that volume.",
     "seconds_left": "The time until that volume is full.",
