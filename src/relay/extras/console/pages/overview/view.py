@@ -46,7 +46,7 @@ from relay.wording.signals import describe_customers, format_count, format_secon
 
 ENDPOINTS = "/console/endpoints"
 
-MAX_ROWS, MAX_PROBLEMS, MAX_BACKLOGS = 5, 5, 3
+MAX_ROWS, MAX_PROBLEMS, MAX_BACKLOGS = 5, 10, 3
 
 SLOW_COMMIT_SECONDS = 1.0
 """The lowest p99 commit latency that gets an alert. Faster commits need no action, so only their card shows them."""
