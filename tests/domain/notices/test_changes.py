@@ -225,6 +225,13 @@ def test_backlog_covers_the_retries_that_wait_in_it():
     assert finding.problem.kind == "backlog_growing"
 
 
+@pytest.mark.parametrize(("days", "kinds"), [(1, []), (2, ["backlog_growing"])])
+def test_customers_blocked_endpoint_becomes_its_organizations_problem(days, kinds):
+    state = failing(0, can_fix=False, blocked_since=at(0), backlog=Backlog(at(0), is_growing=True))
+    found = open_problems(WatchedTenant("acct_a", (state,)), at(days * DAY))
+    assert [finding.problem.kind for finding in found] == kinds
+
+
 def test_retries_behind_an_open_breaker_are_no_backlog():
     state = replace(HEALTHY, backlog=Backlog(at(0), is_growing=True, has_only_retries=True))
     assert open_problems(WatchedTenant("acct_a", (state,)), at(HOUR)) == []

@@ -60,6 +60,8 @@ BACKLOG_TIME = BACKLOG_WINDOW + timedelta(minutes=1)
 """It must keep growing for this long, so that the window no longer includes an outage or a pause that has ended."""
 LONG_BACKLOG_TIME = timedelta(minutes=30)
 """A shrinking backlog is a problem once it is this old, and is reported if it stays so for as long again."""
+BLOCKED_TIME = timedelta(days=2)
+"""The time that a customer has to remove a blocking dead letter, before its organization hears of the backlog."""
 
 REJECTING_TIME = timedelta(minutes=1)
 """The longest delay of a notice about rejected requests, unless the recipient is a customer."""
@@ -321,6 +323,8 @@ class Observer:
             delay = max(min_delay, self.delay - BACKLOG_AGE)
             problem = Problem(Kind.BACKLOG_GROWING, backlog.since, delay, needs_confirmation=True, grew_at=self.now)
             backlog_finding = replace(backlog_finding, problem=problem)
+        elif backlog and self._is_left_blocked(endpoint):
+            backlog_finding = replace(backlog_finding, problem=Problem(Kind.BACKLOG_GROWING, backlog.since))
         yield from self._check_bad_events(
             endpoint,
             explained_until,
@@ -331,6 +335,12 @@ class Observer:
             yield from self._check_ended_backlog(backlog_finding, endpoint)
         else:
             yield backlog_finding
+
+    def _is_left_blocked(self, endpoint: WatchedEndpoint) -> bool:
+        """Return whether a customer has left its endpoint blocked. Without attempts, Relay never disables it."""
+        if endpoint.can_fix or not endpoint.is_active or endpoint.blocked_since is None:
+            return False
+        return self.now >= endpoint.blocked_since + BLOCKED_TIME
 
     def _check_ended_backlog(self, finding: Finding, endpoint: WatchedEndpoint) -> Iterator[Finding]:
         """Decide whether an endpoint has caught up. A backlog also disappears when its deliveries fail or expire."""

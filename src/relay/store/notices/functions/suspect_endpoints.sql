@@ -51,12 +51,13 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
     cross join lateral (
         select e.tenant
         union all
-        -- Add a customer's organization if it may have to fix the problem: a backlog at an endpoint that is not down,
+        -- Add a customer's organization if it may have to fix the problem: a backlog that no outage explains,
         -- a script, or a request that Relay could not build. The interval is relay.domain.notices.problems.FAILING_TIME.
         select t.parent from (
             select e.tenant from state_of(e.id) s
             where (x.has_backlog and e.status = 'active'
-                   and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'))
+                   and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'
+                        or e.ordering <> 'none' and blocked_since(e.id) is not null))
                or e.transformation_enabled is not null
                or is_unsent_error(s.last_error)
             offset 0
