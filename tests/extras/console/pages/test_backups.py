@@ -26,3 +26,16 @@ async def test_only_the_operator_sees_the_status(harness, browser, database, day
     await browser.sign_in((await harness.relay.credentials.key("admin")).secret)
     for path in (OVERVIEW, SETTINGS):
         assert "backups" not in (await browser.get(path)).markup.lower()
+
+
+@pytest.mark.parametrize("path", [OVERVIEW, SETTINGS])
+async def test_commands_in_advice_are_shown_as_code(browser, database, path):
+    store = BackupStore(database)
+    series = await store.register("/<backups>", is_embedded=True)
+    await store.record_scheduled(series, datetime.now(UTC) - timedelta(days=3))
+
+    markup = (await browser.get(path)).markup
+
+    assert "<code>relay admin backup FILE</code>" in markup
+    assert "`" not in markup
+    assert "/&lt;backups&gt;" in markup
