@@ -46,3 +46,20 @@ async def test_views_follow_the_standbys(cluster, cluster_installation):
 
     await eventually(has_ended, DEADLINE, "the problem's end")
     assert views() == ([], False, ["ok"])
+
+
+async def test_doctor_without_the_database_warns_once(cluster, cluster_installation):
+    await cluster.disconnect(cluster.standbys[0])
+    cluster_installation.environment["RELAY_URL"] = cluster_installation.gateway().url
+    del cluster_installation.environment["DATABASE_URL"]
+
+    assert quorum_levels(cluster_installation) == ["warning"]
+
+
+async def test_quorum_of_all_servers_has_no_spare(cluster, cluster_installation):
+    await cluster.alter_system(synchronous_standby_names=f"ANY 2 ({', '.join(cluster.standbys)})")
+    gateway = cluster_installation.gateway(journal_quorum="3")
+    assert listed_causes(gateway) == ["no_spare_standby"]
+
+    await cluster.disconnect(cluster.standbys[0])
+    assert listed_causes(gateway) == ["no_quorum"]

@@ -160,6 +160,8 @@ async def _check_without_database(
     checks_with_problems = {finding.check for finding in problems}
     passed = [finding.check for finding in local_findings if finding.check not in checks_with_problems]
     skipped_names = dict.fromkeys((*not_run, *passed))
+    if any(finding.check == "quorum" for finding in api_findings):
+        del skipped_names["quorum"]
     reason = f"{NOT_CHECKED}, because this shell lacks the service's settings. {SERVICE_SETTINGS_ADVICE}"
     return (*gateway.findings, *api_findings, *problems, *(skipped(name, reason) for name in skipped_names))
 
