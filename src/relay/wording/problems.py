@@ -42,7 +42,7 @@ FORGOTTEN_CHANNELS = (
     "event is dropped as a duplicate."
 )
 
-REPLACE_KEY = "Create a key with `relay keys create`, switch to it, and revoke the old one."
+REPLACE_KEY = "Run `relay keys create` with the same scopes and source, switch to the new key, and revoke the old one."
 EXPIRED_KEY = f"{REPLACE_KEY} Relay did not store the rejected events, so publish them again."
 MISSED_TYPE = (
     "Fix the producer. Relay cannot resend the missed events, so publish them again with only the missing channel and "
@@ -106,7 +106,11 @@ _BY_PRODUCER_ERROR = {
         "Subscribed endpoints on {channels} miss these events. " + MISSED_TYPE,
         "relay events list {type_filter}",
     ),
-    ProducerError.KEY_EXPIRED: Description('"{name}" has expired, but is still used', EXPIRED_KEY, "relay keys list"),
+    ProducerError.KEY_EXPIRED: Description(
+        '"{name}" was used after it expired',
+        f"{EXPIRED_KEY} This clears an hour or more after its last use.",
+        "relay keys list",
+    ),
 }
 
 

@@ -86,17 +86,17 @@ async def test_disabled_endpoint_is_reported_with_its_remedy_and_not_as_a_breake
     await harness.sql("update tenants set notification_emails = $2 where id = $1", cyd, ["cyd@example.org"])
     await harness.sql("update endpoints set status = 'disabled' where tenant in ('acct_plain', $1)", cyd)
     key = (await harness.credentials.key("operator")).secret
-    resume = f"`relay endpoints resume {disabled} --tenant {cyd}`"
+    recover = re.compile(rf"`relay recover --since \S+ --endpoint {disabled} --tenant {cyd}`")
 
     through_api, through_database = await doctor(transport, key), await diagnose_traffic(harness.database)
 
     assert set(re.findall(r"\w+ / \w+", text_of(through_api, "breakers"))) == {"ada / shop", "bob / shop"}
     assert "breakers" not in levels(through_database)
     for found in (through_api, through_database):
-        (advice,) = [each.text for each in found if resume in each.text]
+        (advice,) = [each.text for each in found if recover.search(each.text)]
         assert re.findall(r"\w+ / \w+", advice) == ["cyd / shop"]
     (alone,) = await doctor(transport, organization.secret, endpoint=disabled)
-    assert resume in alone.text
+    assert recover.search(alone.text)
 
 
 async def test_one_endpoint_is_found_by_id_or_name(harness, organization, transport):

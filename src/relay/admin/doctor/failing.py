@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from datetime import timedelta
 
 from relay.admin.doctor.findings import Finding, Findings, Subject, warning
 from relay.domain import ids
@@ -11,6 +12,7 @@ from relay.domain.delivery.request import ErrorClass
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.plurals import count_of
 from relay.store.db.inspection import FailingEndpoint
+from relay.web import timestamps
 
 CHECK = "failing endpoints"
 MAX_CAUSES = 8
@@ -51,7 +53,10 @@ def next_step(endpoint: FailingEndpoint) -> str:
     target = f"{ids.write(ids.ENDPOINT, endpoint.id)} --tenant {endpoint.tenant}"
     attempts = f"See the attempts at {endpoint.name} with `relay deliveries list --endpoint {target}`."
     if endpoint.is_disabled:
-        return f"{attempts} It stays disabled until you fix the cause and run `relay endpoints resume {target}`."
+        # After a mere resume, new events would overtake the missed ones.
+        since = endpoint.failing_since - timedelta(minutes=1)
+        recover = f"relay recover --since {timestamps.write(since)} --endpoint {target}"
+        return f"{attempts} It stays disabled until you fix the cause and run `{recover}`."
     return attempts
 
 

@@ -131,6 +131,9 @@ _WORDING = {
         "settings/sources",
     ),
 }
+_SAMPLING_TIME = timedelta(seconds=5)
+"""Gateways record a type's latest event once a second, so the first missed one can be a little older."""
+
 _NOT_ALLOWED = "The sender's settings block this URL, so nothing is sent. The delivery's last error has the reason."
 _ALLOW_HOST = (
     "Relay's settings block this URL. If it is your own server, add its host and port to RELAY_EGRESS_ALLOW_HOSTS and "
@@ -428,7 +431,7 @@ def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
             command = f"sources rejections {reference} --retry"
     elif item.kind in (Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED):
         since = item.report.since or item.report.sent_at
-        command = f"events resend --status missing {since_option(since)} --endpoint HANDLER"
+        command = f"events resend --status missing {since_option(since - _SAMPLING_TIME)} --endpoint HANDLER"
         if problem is not None:
             types = reader.names(list(lost_types(source.routing)), by_customer=source.customer is not None)
             facts.append(f"No endpoint has received these types since {minute(since)}: {types}.")
