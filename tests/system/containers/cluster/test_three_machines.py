@@ -29,7 +29,7 @@ pytestmark = [
     pytest.mark.timeout(3600),
 ]
 
-PATRONICTL = "/opt/patroni/bin/patronictl -c /etc/patroni"
+PATRONICTL = "patronictl"
 PSQL = "runuser -u postgres -- psql --no-align --tuples-only --set ON_ERROR_STOP=1"
 REPOSITORY = "/srv/copies"
 WAITING_ORDERS = [{"order": number} for number in range(3)]
