@@ -237,9 +237,10 @@ class UseCase(Generic[P, R]):
 
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
         require_permission(client.caller, self.permission)
+        is_change = self.scope in (Scope.ADMIN, Scope.OPERATOR, Scope.PORTAL)
         try:
             # `borrowing_for` makes the call wait for database connections in its tenant's turn.
-            with store_errors(), borrowing_for(client.caller.tenant):
+            with store_errors(), borrowing_for(client.caller.tenant, is_change=is_change):
                 if self.is_repair:
                     client.deps.disk.require_space_for_repair(client.caller.actors_tenant, client.caller.actor)
                 elif self.needs_space:

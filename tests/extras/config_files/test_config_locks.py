@@ -99,6 +99,17 @@ async def work_in_other_tenant(harness):
     await send("POST", "/v1/events", '{"type": "a"}')
 
 
+async def test_waiting_changes_leave_a_connection_for_pulls(harness, paused_apply):
+    (pull,) = [each for each in await harness.pages("/v1/endpoints") if each["name"] == "pull"]
+    async with asyncio.TaskGroup() as tasks, paused_apply({"event_types": CHANGES["event_types"]}):
+        creations = [tasks.create_task(harness.create(name=f"later{number}")) for number in range(4)]
+        await until_waiting(harness, creations[0])
+        await harness.post_event()
+        reply = await harness.send("POST", f"/v1/endpoints/{pull['id']}/receive", {})
+        assert reply.status == 200
+        assert not any(creation.done() for creation in creations)
+
+
 @pytest.mark.parametrize("section", CHANGES)
 async def test_other_tenants_work_during_an_apply(harness, paused_apply, section):
     before = await export(harness)

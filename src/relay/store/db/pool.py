@@ -5,6 +5,7 @@ connection that is kept instead is called a spare.
 
 When all connections are in use, the waiting tenants are served round-robin. Except in a tiny pool, a tenant's share is
 all connections but one. That one is left for the others, because all of the tenant's queries could wait for one lock.
+Its configuration changes get one fewer still. They can all wait for a long apply, while its pulls and reads go on.
 """
 
 from __future__ import annotations
@@ -26,17 +27,17 @@ MAX_REUSES = 1_000
 MIN_SIZE_TO_RESERVE = 3
 """The smallest pool that keeps a connection for other tenants. In a smaller one, a tenant could not use two at once."""
 
-_tenant = ContextVar("tenant", default="")
+_borrower = ContextVar("tenant, and whether it changes its configuration", default=("", False))
 
 
 @contextmanager
-def borrowing_for(tenant: str) -> Iterator[None]:
+def borrowing_for(tenant: str, *, is_change: bool = False) -> Iterator[None]:
     """Count the connections that the block borrows as this tenant's. All callers without a tenant queue as one."""
-    token = _tenant.set(tenant)
+    token = _borrower.set((tenant, is_change))
     try:
         yield
     finally:
-        _tenant.reset(token)
+        _borrower.reset(token)
 
 
 class ConnectionPool:
@@ -56,10 +57,10 @@ class ConnectionPool:
         self._freed = asyncio.Event()  # Set when the pool may no longer be full.
         self._turns = FairLock()
         self._is_closing = False
-        # Maps each connection in use to its tenant's share: the semaphore that limits that tenant's connections.
-        self._borrowed: dict[PoolConnectionProxy, asyncio.Semaphore | None] = {}
-        # By tenant. A share disappears once no caller holds it or waits for it.
-        self._shares: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
+        # Maps each connection in use to its tenant's shares: the semaphores that limit that tenant's connections.
+        self._borrowed: dict[PoolConnectionProxy, list[asyncio.Semaphore]] = {}
+        # By tenant and size. A share disappears once no caller holds it or waits for it.
+        self._shares: WeakValueDictionary[tuple[str, int], asyncio.Semaphore] = WeakValueDictionary()
 
     @property
     def borrowed_sessions(self) -> set[int]:
@@ -68,26 +69,30 @@ class ConnectionPool:
 
     async def borrow(self) -> PoolConnectionProxy:
         """Wait until the tenant is within its share and has its turn, and then return a connection."""
-        tenant = _tenant.get()
-        share = None
-        if tenant and self._size >= MIN_SIZE_TO_RESERVE:
-            share = self._shares.get(tenant) or self._shares.setdefault(tenant, asyncio.Semaphore(self._size - 1))
+        tenant, is_change = _borrower.get()
+        held = []
         self._callers += 1
         try:
-            if share:
-                await share.acquire()
-            try:
-                if self._queued or self._is_full():
-                    await self._wait_for_turn(tenant)
-                connection = await self._take()
-            except BaseException:
-                if share:
-                    share.release()
-                raise
+            if is_change and self._size > MIN_SIZE_TO_RESERVE:
+                held.append(await self._acquire_share(tenant, self._size - 2))
+            if tenant and self._size >= MIN_SIZE_TO_RESERVE:
+                held.append(await self._acquire_share(tenant, self._size - 1))
+            if self._queued or self._is_full():
+                await self._wait_for_turn(tenant)
+            connection = await self._take()
+        except BaseException:
+            for share in held:
+                share.release()
+            raise
         finally:
             self._callers -= 1
-        self._borrowed[connection] = share
+        self._borrowed[connection] = held
         return connection
+
+    async def _acquire_share(self, tenant: str, size: int) -> asyncio.Semaphore:
+        share = self._shares.get((tenant, size)) or self._shares.setdefault((tenant, size), asyncio.Semaphore(size))
+        await share.acquire()
+        return share
 
     def _is_full(self) -> bool:
         return len(self._borrowed) + self._acquiring >= self._size
@@ -118,7 +123,7 @@ class ConnectionPool:
             self._freed.set()
 
     async def give_back(self, connection: PoolConnectionProxy) -> None:
-        if share := self._borrowed.pop(connection, None):
+        for share in self._borrowed.pop(connection, ()):
             share.release()
         self._freed.set()
         # Callers that already wait for asyncpg cannot take a spare.
