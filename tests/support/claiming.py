@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import asynccontextmanager
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 from relay.store.db import statements
 from relay.store.queue.claims import Claim, ClaimStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import ClaimAllowance
-from relay.store.queue.scans import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 
+_YEAR_SECONDS = 365 * 86_400
 _IS_BLOCKING = "select true from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
 
 
@@ -28,7 +29,13 @@ async def claim_due(queue: Queue, *, narrow: bool = False, **options) -> Claim:
 async def seconds_to_next_due(queue: Queue) -> float | None:
     """Return how long a dispatcher would wait, after a claim without slots has marked the blocked endpoints."""
     await claim_due(queue, batch=1, token=uuid4(), lease_seconds=60, allowance=ClaimAllowance(others=0))
-    return min((await queue.scans.page()).due_in.values(), default=None)
+    return min((await queue.scans.page(horizon_seconds=_YEAR_SECONDS)).due_in.values(), default=None)
+
+
+async def visited_by_scan(database) -> list[UUID]:
+    """Return the endpoints whose queues a scan reads, whether or not they have a due delivery."""
+    rows = await database.fetch("scan_queue", FIRST_ENDPOINT, SCAN_SIZE, True, 0.0)
+    return [row["endpoint_id"] for row in rows]
 
 
 def claim_arguments(endpoints, batch: int, token) -> tuple:

@@ -13,6 +13,7 @@ from tests.gateway.api.harness import ENDPOINTS
 from tests.services.receipts.diagnosis import Case
 from tests.store import bulk
 from tests.store.harness import new_id
+from tests.support.claiming import visited_by_scan
 from tests.support.failing import gone, sweep
 
 HOUR = timedelta(hours=1)
@@ -192,7 +193,7 @@ async def test_large_backlog_does_not_make_a_scan_visit_scheduled_deliveries(har
         await bulk.enqueue(connection, len(others), others, wait=2 * HOUR)
     await harness.sql("update deliveries set scheduled_for = now() - interval '3 hours' where endpoint_id = $1", busy)
     await harness.sql("update deliveries set scheduled_for = now() where endpoint_id = $1", late)
-    assert set((await harness.queue.scans.page()).due_in) == {busy, late}
+    assert set(await visited_by_scan(harness.database)) == {busy, late}
 
 
 async def test_scan_finds_every_backlog_among_scheduled_deliveries(harness):
@@ -202,7 +203,7 @@ async def test_scan_finds_every_backlog_among_scheduled_deliveries(harness):
     for index, wait in {0: HOUR, 1: -HOUR, 3: HOUR, 4: -HOUR}.items():
         (delivery,) = await harness.sql("select id from deliveries where endpoint_id = $1", endpoints[index])
         await harness.sql(SCHEDULE, wait, delivery["id"])
-    assert list((await harness.queue.scans.page()).due_in) == [endpoints[index] for index in (1, 2, 4, 5)]
+    assert await visited_by_scan(harness.database) == [endpoints[index] for index in (1, 2, 4, 5)]
 
     async with harness.database.connection() as connection:
         await bulk.enqueue(connection, 2000, endpoints[4:5], since=2 * HOUR)

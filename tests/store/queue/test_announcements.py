@@ -136,7 +136,7 @@ async def test_delayed_delivery_is_not_ready(harness: Harness, leader: Publisher
     await harness.enqueue(3, endpoint)
     await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
     assert await ready_counts(leader) == {endpoint: 0}
-    assert await leader.seconds_to_next_due() == pytest.approx(7200, abs=60)
+    assert await leader.seconds_to_next_due(10_000) == pytest.approx(7200, abs=60)
 
 
 async def test_scan_shows_endpoint_was_blocked_since_last_scan(harness: Harness, leader: PublisherSession) -> None:

@@ -263,7 +263,8 @@ async def test_scan_reports_only_endpoints_that_a_claim_can_use(harness: Harness
     assert set((await harness.queue.scans.page()).due) == {paused, held, due}
     assert count_by_endpoint((await harness.claim()).deliveries) == {due: 3}
     hour = pytest.approx(3_600, abs=100)
-    assert (await harness.queue.scans.page()).due_in == {held: hour, later: hour}
+    assert (await harness.queue.scans.page(horizon_seconds=7_200)).due_in == {held: hour, later: hour}
+    assert (await harness.queue.scans.page(horizon_seconds=60)).due_in == {held: hour}
 
 
 async def test_claim_reports_what_it_left_at_each_endpoint(harness: Harness) -> None:
@@ -315,6 +316,17 @@ async def test_capacity_wait_replaces_a_full_window_until_the_next_claim(harness
     assert await reasons() == {"dispatcher_capacity"}
     await harness.queue.claims.claim(endpoints, batch=1, token=new_id(), lease_seconds=60)
     assert await reasons() == {None}
+
+
+async def test_scan_continues_after_a_page_with_nothing_due(harness: Harness) -> None:
+    async with harness.database.connection() as connection:
+        endpoints = await bulk.add_endpoints(connection, SCAN_SIZE + 1)
+        await bulk.enqueue(connection, len(endpoints), endpoints)
+    last = max(endpoints)
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where endpoint_id <> $1", last)
+    first = await harness.queue.scans.page()
+    assert first.due_in == {}
+    assert (await harness.queue.scans.page(first.resume_after)).due == [last]
 
 
 async def test_scan_pages_cover_every_endpoint_once(harness: Harness) -> None:

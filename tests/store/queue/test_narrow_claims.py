@@ -133,6 +133,18 @@ async def claim_blocks(session: asyncpg.Connection) -> int:
 
 
 @pytest.mark.own_database
+async def test_scan_reads_only_the_queue_of_an_endpoint_with_nothing_due(harness: Harness) -> None:
+    async with harness.database.connection() as connection:
+        endpoints = await bulk.add_endpoints(connection, 500)
+        await bulk.enqueue(connection, 1000, endpoints)
+        await connection.execute("update deliveries set due_at = now() + interval '1 hour'")
+        await connection.execute("vacuum analyze deliveries")
+        await connection.execute(statements.text("scan_queue"), FIRST_ENDPOINT, 512, True, 2.0)  # Warm the caches.
+        read = await blocks(connection, "scan_queue", FIRST_ENDPOINT, 512, True, 2.0, rows=500)
+    assert read < 500 * 4
+
+
+@pytest.mark.own_database
 @pytest.mark.parametrize("delivered_rows", [4_000, pytest.param(20_000, marks=pytest.mark.slow)])
 async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     pinned_session: asyncpg.Connection, delivered_rows: int

@@ -224,7 +224,7 @@ class BrokerPublisher:
         self._pause = PACE_SECONDS
         self._emit_success(Loop.SWEEP)
         max_wait = min(self._config.poll_seconds, KEEPALIVE_SECONDS)
-        seconds = await session.seconds_to_next_due()
+        seconds = await session.seconds_to_next_due(max_wait)
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:

@@ -116,12 +116,13 @@ class PublisherSession:
             cursors,
         )
 
-    async def seconds_to_next_due(self) -> float | None:
+    async def seconds_to_next_due(self, horizon_seconds: float = 0.0) -> float | None:
         """Return the seconds until a delivery can be claimed, ignoring concurrency limits.
 
-        This checks only the first page of endpoints. Polling covers the others.
+        This checks only the first page of endpoints, for deliveries that are due within `horizon_seconds`. Polling
+        covers the others.
         """
-        page = await scan_page(self._connection, self._limits, FIRST_ENDPOINT)
+        page = await scan_page(self._connection, self._limits, FIRST_ENDPOINT, horizon_seconds=horizon_seconds)
         return min(page.due_in.values(), default=None)
 
 

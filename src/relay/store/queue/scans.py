@@ -71,7 +71,7 @@ class ScanStore:
     async def page(
         self, after: UUID = FIRST_ENDPOINT, *, narrow: bool = False, horizon_seconds: float = 0.0
     ) -> ScanPage:
-        """Scan the next endpoints that have pending deliveries, except those scheduled beyond `horizon_seconds`.
+        """Scan the next endpoints for deliveries that are due within `horizon_seconds`.
 
         A `narrow` scan reads only the recent part of each endpoint's queue. It stays fast when vacuum cannot remove old
         rows, but it can miss deliveries, and its pages include idle endpoints.
@@ -104,7 +104,7 @@ async def scan_page(
     else:
         rows = await connection.fetch(statements.text("scan_queue"), *arguments, horizon_seconds)
     await _rewind(connection, rows)
-    # `seconds` is null if an endpoint needs no visit, for example because it was removed or is a pull endpoint.
+    # `seconds` is null if an endpoint needs no visit, for example because nothing is due soon or it was removed.
     claimable = [row for row in rows if row["seconds"] is not None]
     return ScanPage(
         due_in={row["endpoint_id"]: row["seconds"] for row in claimable},

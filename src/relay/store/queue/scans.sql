@@ -7,6 +7,7 @@
 -- parameters: after_endpoint uuid, limit integer, breaker boolean, horizon seconds
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Return the next endpoints that may have a backlog within the horizon, with the seconds until a claim should visit each.
+-- An endpoint with nothing due within the horizon is not looked up, and gets nulls. Its limits could only delay it more.
 with recursive past_wait as materialized (
     select endpoints_past_wait(now() + $4::double precision * interval '1 second') as endpoints
 ), pending as (
@@ -24,7 +25,7 @@ left join lateral (
            case when p.due_at < s.looked_from then p.due_at end as missed_from
     from endpoints e cross join lateral state_of(e.id) s
     cross join lateral (select $3 and not has_first_attempts(e, s) as applies offset 0) b
-    where e.id = p.endpoint_id offset 0
+    where e.id = p.endpoint_id and p.due_at <= now() + $4::double precision * interval '1 second' offset 0
 ) q on true
 where p.visits > 0
 order by p.visits;
