@@ -7,8 +7,8 @@ from relay.domain.quorum import Redundancy
 END_TITLE = "The database has a spare standby again"
 
 REMEDY = (
-    "Start the missing standby, or add one. With Patroni, check `patronictl list`. If a member runs but does not "
-    "return to `streaming`, rebuild it with `patronictl reinit CLUSTER MEMBER`."
+    "Start the missing standby, or add one. With Patroni, compare `patronictl list` with your machines. If a member "
+    "runs but does not return to `streaming`, rebuild it with `patronictl reinit CLUSTER MEMBER`."
 )
 
 

@@ -47,7 +47,7 @@ def move(server, hosts):
     run_on_each(hosts, in_shell("tar -xf"))
     server.run(commands("systemctl disable"))
     copy_file(f"{HOME}/move.dump", server, hosts[0])
-    hosts[0].run(commands("relay-db admin restore"))
+    hosts[0].run(commands("relay admin restore"))
     run_on_each(hosts, in_shell("systemctl restart caddy"))
 
 

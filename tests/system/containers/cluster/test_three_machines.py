@@ -110,7 +110,7 @@ def publishing(hosts, receiver, failure):
     with Publisher(hosts, receiver).sending() as publisher:
         yield publisher
         leader, *_ = wait_for_roles(hosts)
-    leader.run("relay-db admin verify")
+    leader.run("relay admin verify")
     print(f"\n{failure}: {publisher.summary()}")  # noqa: T201 - `make test-ha` shows the measurements
 
 
@@ -186,7 +186,7 @@ def test_daily_job_copies_a_backup_and_its_keys(moved):
     host.run("relay-restic restore latest --tag cluster --target /srv/copy")
     host.run("cmp {/srv/copy,}/etc/relay/secret-keys; cmp {/srv/copy,}/var/backups/relay/*.dump")
     assert host.json("relay-restic snapshots --tag relay-copy --json") != []
-    host.run("relay-db doctor")
+    host.run("relay doctor")
 
 
 def test_host_rejoins_after_a_weekend_and_a_second_host_can_then_fail(hosts, receiver):
