@@ -103,6 +103,7 @@ async def test_button_after_a_corrected_filter_sends_the_missed_event(harness):
     await browser.get(f"{path}/filter")
     await harness.relay.post_event()
     saved = await browser.post(f"{path}/filter", {"filter": '{"type": "invoice.paid"}', "save": "yes"})
-    await browser.post(f"{path}/replays", (await browser.get(saved.location)).form("since"))
-    await finish(harness.relay)
+    await browser.post(PATH, (await browser.get(saved.location)).form("missing_since"))
+    while await step(harness.relay):
+        pass
     assert await harness.relay.count("deliveries") == 1
