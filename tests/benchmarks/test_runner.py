@@ -163,6 +163,7 @@ async def test_kept_seed_is_reused_without_the_changes_of_earlier_runs(tmp_path)
         *("neighbors:reorder", "neighbors:keys", "search:million", "preview:million", "snapshot:"),
         "search-scan:",
         "month:million",
+        "month-idle:",
     ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
