@@ -14,7 +14,6 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.history.customer_totals import ROUND_SECONDS, CustomerTotalsRecorder
 from relay.store.history.signals import SignalStore
 from relay.store.history.workload import read_busy_workload
-from relay.store.maintenance.health import DEFAULT_DEADLINES
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.stats.activity import read_customer_activity
 from tests.gateway.api.harness import ENDPOINTS
@@ -58,7 +57,7 @@ async def report(harness, recorder=None):
     async with harness.health.reporting() as reporter:
         await reporter.measure()
         await SignalStore(harness.database).aggregate_dead_letters()
-        return await (recorder or CustomerTotalsRecorder(DEFAULT_DEADLINES, lambda: 0.0)).save(reporter)
+        return await (recorder or CustomerTotalsRecorder(lambda: 0.0)).save(reporter)
 
 
 async def test_totals_include_customers_on_request(harness, organization):
@@ -152,6 +151,41 @@ async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harne
     assert await harness.count("customer_totals") == 0
 
 
+CHANGES = {
+    "in flight": "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
+    " where tenant = $1 and status = 'pending'",
+    "scheduled": "update deliveries set scheduled_for = now() + interval '1 day', due_at = now() + interval '1 day'"
+    " where tenant = $1 and status = 'pending'",
+    "only failing": "with forgotten as (delete from dead_letters_noted) delete from deliveries where tenant = $1",
+    "unrouted": "update receipts set unrouted_at = now() where tenant = $1",
+    "paused": "update endpoints set status = 'paused' where tenant = $1",
+    "removed endpoint": "update endpoints set removed_at = now() where tenant = $1",
+    "removed customer": "update tenants set removed_at = now() where id = $1",
+}
+
+
+def without_times(workload):
+    queues = replace(workload.queues, late_seconds=0)
+    return replace(workload, at=None, oldest_open=replace(workload.oldest_open, age=0), queues=queues)
+
+
+@pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES)
+async def test_stored_workload_equals_the_live_one(harness, organization, change):
+    """The change affects the customer with the oldest open receipt. The organization's own is older still."""
+    await fail_all(harness, organization)
+    organization.act_in()
+    await harness.create(event_types=["invoice.*"])
+    for uid in (None, *UIDS):
+        organization.act_in(uid)
+        await harness.post_event()
+    await harness.sql(change, organization.customers["ada"])
+    live = await totals(harness, organization)
+    await make_large(harness, organization)
+    assert await report(harness) == 1
+    stored = await totals(harness, organization)
+    assert without_times(stored.workload) == without_times(live.workload)
+
+
 async def test_healthy_customers_add_throughput_without_a_search_for_their_backlog(harness, organization):
     for uid in (None, *UIDS):
         organization.act_in(uid)
@@ -209,7 +243,7 @@ async def make_two_large(harness, organization):
 
 async def test_slow_organizations_take_turns(harness, organization):
     await make_two_large(harness, organization)
-    recorder = CustomerTotalsRecorder(DEFAULT_DEADLINES, itertools.count(step=ROUND_SECONDS).__next__)
+    recorder = CustomerTotalsRecorder(itertools.count(step=ROUND_SECONDS).__next__)
     rounds = []
     for _ in range(2):
         assert await report(harness, recorder) == 2
@@ -226,7 +260,7 @@ async def test_organization_that_cannot_be_measured_does_not_hold_up_another(har
         "create or replace function endpoints_of(p_tenants text[]) returns setof endpoints language plpgsql as $$ begin"
         " if p_tenants <> '{}' then raise query_canceled; end if; end $$"
     )
-    recorder = CustomerTotalsRecorder(DEFAULT_DEADLINES, lambda: 0.0)
+    recorder = CustomerTotalsRecorder(lambda: 0.0)
     with pytest.raises(StoreUnavailable):
         await report(harness, recorder)
 

@@ -51,7 +51,7 @@ class QueueMetricsReporter:
         self._signals = signals
         self._deadlines = deadlines
         self._backlogs = BacklogWatch(worker_slots, emit)
-        self._totals = CustomerTotalsRecorder(deadlines, runtime.monotonic)
+        self._totals = CustomerTotalsRecorder(runtime.monotonic)
         self._runtime = runtime
         self._emit = emit
         self._sample_due = -math.inf

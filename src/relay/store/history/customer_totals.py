@@ -7,16 +7,16 @@ queue metrics measures it and stores the result. Large organizations take turns.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 import msgspec
 
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.measuring_turns import MeasuringTurns
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
-from relay.store.db.calls import Connection, on
+from relay.store.db.calls import Connection, on, read_row
 from relay.store.db.database import transaction
-from relay.store.history.workload import MAX_COUNTED, BusyTenants, Workload, read_busy_workload, read_workload
+from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
 from relay.store.stats.activity import read_customer_activity
 
@@ -50,8 +50,7 @@ async def read_customer_totals(
 class CustomerTotalsRecorder:
     """Measures and stores the totals of large organizations. `monotonic` returns the process's clock in seconds."""
 
-    def __init__(self, deadlines: DeliveryDeadlines, monotonic: Callable[[], float]) -> None:
-        self._deadlines = deadlines
+    def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
         self._turns = MeasuringTurns()
 
@@ -60,31 +59,33 @@ class CustomerTotalsRecorder:
         connection, activity = reporter.connection, reporter.activity
         large = await on(connection).fetch_value("large_organizations", list(activity), MAX_CUSTOMERS)
         due = self._turns.due(large, self._monotonic())
-        workloads = await self._read_workloads(connection, due) if due else {}
+        workloads = await self._read_workloads(reporter, due) if due else {}
         for organization, workload in workloads.items():
-            # The workload omits customers that have only scheduled deliveries, so use the reporter's own count.
-            scheduled = min(reporter.scheduled.get(organization, 0), MAX_COUNTED)
-            depth = replace(workload.depth, scheduled=scheduled)
-            totals = CustomerTotals(activity[organization], replace(workload, depth=depth))
+            totals = CustomerTotals(activity[organization], workload)
             await on(connection).execute("save_customer_totals", organization, msgspec.json.encode(totals).decode())
         await on(connection).execute("prune_customer_totals", large)
         return len(large)
 
-    async def _read_workloads(self, connection: Connection, organizations: list[str]) -> dict[str, Workload]:
+    async def _read_workloads(self, reporter: QueueReporter, organizations: list[str]) -> dict[str, Workload]:
         """Measure each organization's busy customers, which are those with a backlog or recent traffic.
 
         All queries share one snapshot, because the customers with a delivery in flight change within milliseconds.
         """
+        connection = reporter.connection
         workloads: dict[str, Workload] = {}
         async with transaction(connection, snapshot=True):
             rows = await on(connection).fetch("busy_customers", timeout=MEASUREMENT_TIMEOUT_SECONDS)
-            busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
+            busy = {row["organization"]: read_row(row, BusyTenants) for row in rows}
             deadline = self._monotonic() + ROUND_SECONDS
             for organization in organizations:
                 started = self._monotonic()
                 try:
                     workloads[organization] = await read_busy_workload(
-                        connection, busy.get(organization, BusyTenants()), self._deadlines, MEASUREMENT_TIMEOUT_SECONDS
+                        connection,
+                        busy.get(organization, BusyTenants()),
+                        reporter.scheduled.get(organization, 0),
+                        reporter.oldest_open.get(organization),
+                        MEASUREMENT_TIMEOUT_SECONDS,
                     )
                 finally:
                     now = self._monotonic()

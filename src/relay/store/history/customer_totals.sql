@@ -11,53 +11,65 @@ select array(
 
 -- name: busy_customers
 -- parameters:
--- index: endpoint_state_breaker, recent_attempts_shard, endpoints_pkey, receipts_pkey, dead_letter_minutes_minute, tenants_pkey
--- Return the BusyTenants of each organization. `backlogged` must include every customer that can contribute to the
--- backlog and dead letters in workload.sql. `acks` equals count_recent_acks, but reads each row only once.
+-- index: endpoint_state_breaker, endpoint_state_unhealthy, recent_attempts_shard, endpoints_pkey, receipts_pkey, dead_letter_minutes_minute, tenants_pkey
+-- Return the BusyTenants of each organization. The counts equal those of tenant_queue_depth and count_recent_acks, but
+-- need no lookup for each customer. `backlogged` must include every customer that adds to endpoint_queue_summary.
 with ack_window (since, until) as not materialized (
     select date_bin('10 seconds', now(), 'epoch') - interval '80 seconds',
            date_bin('10 seconds', now(), 'epoch') - interval '20 seconds'
-), backlogged_endpoints (id) as (
-    select b.endpoint_id from all_backlogs() b group by b.endpoint_id
-    union select d.endpoint_id from deliveries d where d.status = 'in_flight'
-    union select s.endpoint_id from endpoint_state s where s.breaker <> 'closed'
-), backlogged (tenant) as (
-    select (select e.tenant from endpoints e where e.id = b.id) from backlogged_endpoints b
-    union all select d.tenant from deliveries d where d.status = 'dead' and d.discarded_at is null group by d.tenant
-    union all select r.tenant from receipts r where r.unrouted_at is not null group by r.tenant
-    union all (select m.tenant from dead_letter_minutes m where m.minute > now() - interval '15 minutes'
-               order by m.minute)
-), senders (tenant) as (
-    -- An id starts with its event's time in milliseconds.
-    select r.tenant from receipts r
-    where r.id >= rpad(lpad(to_hex((extract(epoch from now()) * 1000)::bigint - 60000), 12, '0'), 32, '0')::uuid
-    order by r.id
-), acked (tenant, acks) as (
-    select (select e.tenant from endpoints e where e.id = a.id and e.removed_at is null), sum(a.attempts)
+), by_endpoint (id, fact, number) as materialized (
+    select b.endpoint_id, 'pending', count(*) from all_backlogs() b group by b.endpoint_id
+    union all
+    select d.endpoint_id, 'in_flight', count(*) from deliveries d where d.status = 'in_flight' group by d.endpoint_id
+    union all
+    select s.endpoint_id, 'failing', 1 from endpoint_state s where s.breaker <> 'closed'
+    union all
+    select s.endpoint_id, 'failing', 1 from endpoint_state s where least(s.first_failed_at, s.failing_since) > '-infinity'
+    union all
+    select a.id, 'acks', sum(a.attempts)::bigint
     -- recent_attempts has 256 shards.
     from generate_series(0, 255) as n (shard)
     cross join lateral (select r0.* from recent_attempts r0, ack_window w
                         where r0.shard = n.shard and r0.at >= w.since and r0.at < w.until offset 0) r
     cross join unnest(r.endpoints, r.acked, r.attempts) as a (id, acked, attempts)
     where a.acked group by a.id
-    union all select a.tenant, a.acks from acks_counted a, ack_window w where a.at >= w.since and a.at < w.until
-), busy as (
-    select u.tenant, bool_or(u.is_backlogged) as is_backlogged, bool_or(u.is_sender) as is_sender, sum(u.acks) as acks
-    from (
-        select b.tenant, true, false, 0 from backlogged b
-        union all select s.tenant, false, true, 0 from senders s
-        union all select a.tenant, false, false, a.acks from acked a
-    ) u (tenant, is_backlogged, is_sender, acks)
-    group by u.tenant
+), by_tenant (id, fact, number) as materialized (
+    select e.tenant, b.fact, b.number from by_endpoint b
+    full join (select * from endpoints e0 where e0.id = any (array(select id from by_endpoint))) e on e.id = b.id
+    where e.removed_at is null
+    union all
+    select d.tenant, 'dead', count(*) from deliveries d where d.status = 'dead' and d.discarded_at is null group by d.tenant
+    union all
+    select r.tenant, 'dead', count(*) from receipts r where r.unrouted_at is not null group by r.tenant
+    union all
+    (select m.tenant, 'new_dead', 1 from dead_letter_minutes m where m.minute > now() - interval '15 minutes'
+     order by m.minute)
+    union all
+    select n.tenant, 'new_dead', 1 from dead_letters_noted n group by n.tenant
+    union all
+    select s.tenant, 'sent', 1 from (
+        -- An id starts with its event's time in milliseconds.
+        select r.tenant from receipts r
+        where r.id >= rpad(lpad(to_hex((extract(epoch from now()) * 1000)::bigint - 60000), 12, '0'), 32, '0')::uuid
+        order by r.id
+    ) s
+    group by s.tenant
+    union all
+    select a.tenant, 'acks', a.acks from acks_counted a, ack_window w where a.at >= w.since and a.at < w.until
+), facts as materialized (
+    select b.*, t.parent, t.removed_at from by_tenant b
+    full join (select * from tenants t0 where t0.id = any (array(select id from by_tenant))) t on t.id = b.id
 )
-select t.parent as organization,
-       coalesce(array_agg(b.tenant order by b.tenant) filter (where b.is_backlogged), '{}') as backlogged,
-       coalesce(array_agg(b.tenant order by b.tenant) filter (where b.is_sender), '{}') as senders,
-       sum(b.acks)::bigint as acks
-from busy b
-cross join lateral (select t0.parent, t0.removed_at from tenants t0 where t0.id = b.tenant offset 0) t
-where t.parent is not null and t.removed_at is null
-group by t.parent;
+select f.parent as organization,
+       coalesce(array_agg(distinct f.id) filter (where f.fact in ('pending', 'failing')), '{}') as backlogged,
+       coalesce(array_agg(distinct f.id) filter (where f.fact = 'new_dead'), '{}') as with_new_dead_letters,
+       coalesce(array_agg(f.id) filter (where f.fact = 'sent'), '{}') as senders,
+       coalesce(sum(f.number) filter (where f.fact = 'acks'), 0)::bigint as acks,
+       coalesce(sum(f.number) filter (where f.fact = 'pending'), 0)::bigint as pending,
+       coalesce(sum(f.number) filter (where f.fact = 'in_flight'), 0)::bigint as in_flight,
+       coalesce(sum(f.number) filter (where f.fact = 'dead'), 0)::bigint as dead
+from facts f where f.parent is not null and f.removed_at is null
+group by f.parent;
 
 -- name: read_customer_totals
 -- parameters: organization

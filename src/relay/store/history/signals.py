@@ -17,8 +17,8 @@ from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Threshold
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
-from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
-from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
+from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, QueueDepth, read_workload
+from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines, OpenReceipt
 from relay.store.notices.summary import ProblemReader
 from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 from relay.store.stats.attempts import AttemptStatsStore

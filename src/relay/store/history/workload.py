@@ -15,7 +15,7 @@ from relay.domain import ids
 from relay.domain.delivery.backoff import PATIENT
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.store.db.calls import Connection, on
-from relay.store.maintenance.health import DeliveryDeadlines
+from relay.store.maintenance.health import DeliveryDeadlines, OpenReceipt
 
 MAX_CONSUMERS = 100
 """Maximum number of endpoints in each list in a `SignalsSnapshot`."""
@@ -95,15 +95,6 @@ class QueueDepth:
 
 
 @dataclass(frozen=True, slots=True)
-class OpenReceipt:
-    """An open receipt and its age in seconds."""
-
-    age: float
-    id: UUID
-    tenant: str
-
-
-@dataclass(frozen=True, slots=True)
 class Workload:
     """The throughput and backlog of some tenants. `new_dead_letters` covers the last 15 minutes."""
 
@@ -122,48 +113,49 @@ class Workload:
 
 @dataclass(frozen=True, slots=True)
 class BusyTenants:
-    """The tenants that a measurement must query. Idle tenants can be left out, because they would add nothing."""
+    """Some tenants' combined counts, and those of them that a measurement must query. The others would add nothing."""
 
     backlogged: Sequence[str] = ()
-    """The tenants that may have unfinished deliveries, dead letters or an open circuit breaker."""
+    """The tenants that may have a backlog, a failing endpoint or an open circuit breaker."""
+    with_new_dead_letters: Sequence[str] = ()
     senders: Sequence[str] = ()
     """The tenants that may have an event from the last `ACCEPTED_SECONDS`."""
     acks: int = 0
     """The number of acknowledgments for all tenants in `ACKED_SECONDS`."""
+    pending: int = 0
+    in_flight: int = 0
+    dead: int = 0
 
 
 async def read_workload(connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines) -> Workload:
     """Measure a few tenants together."""
     acks = await on(connection).fetch_value("count_recent_acks", tenants)
-    return await read_busy_workload(connection, BusyTenants(backlogged=tenants, senders=tenants, acks=acks), deadlines)
+    [(pending, in_flight, dead, scheduled)] = await on(connection).fetch("tenant_queue_depth", tenants, MAX_COUNTED)
+    # The query ignores deliveries that are past their ack deadline or retry window. An endpoint's window may be the
+    # default one or that of the `PATIENT` retry preset.
+    oldest = await on(connection).fetch_one(
+        "oldest_open", tenants, deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
+    )
+    busy = BusyTenants(tenants, tenants, tenants, acks, pending, in_flight, dead)
+    return await read_busy_workload(connection, busy, scheduled, OpenReceipt(*oldest) if oldest else None)
 
 
 async def read_busy_workload(
-    connection: Connection, busy: BusyTenants, deadlines: DeliveryDeadlines, timeout: float | None = None
+    connection: Connection, busy: BusyTenants, scheduled: int, oldest: OpenReceipt | None, timeout: float | None = None
 ) -> Workload:
-    """Measure the busy tenants together. `timeout` applies to each query."""
-
-    async def fetch_backlog(statement: str, *arguments: object) -> list[asyncpg.Record]:
-        return await on(connection).fetch(statement, busy.backlogged, *arguments, timeout=timeout)
-
+    """Measure the rest of the busy tenants' workload. `timeout` applies to each query."""
     now: datetime = await on(connection).fetch_value("read_transaction_time")
     first_id = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))  # IDs sort by time.
     [events] = await on(connection).fetch("count_recent_events", busy.senders, first_id, MAX_ACCEPTED, timeout=timeout)
-    [depth] = await fetch_backlog("tenant_queue_depth", MAX_COUNTED)
-    [queues] = await fetch_backlog("endpoint_queue_summary", MAX_CONSUMERS)
-    letters = await fetch_backlog("count_new_dead_letters")
-    # The query ignores deliveries that are past their ack deadline or retry window. An endpoint's window may be the
-    # default one or that of the `PATIENT` retry preset.
-    oldest = await fetch_backlog(
-        "oldest_open", deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
-    )
+    [queues] = await on(connection).fetch("endpoint_queue_summary", busy.backlogged, MAX_CONSUMERS, timeout=timeout)
+    letters = await on(connection).fetch("count_new_dead_letters", busy.with_new_dead_letters, timeout=timeout)
     return Workload(
         at=now,
-        oldest_open=OpenReceipt(*oldest[0]) if oldest else None,
+        oldest_open=oldest,
         new_dead_letters={DeadReason(row["reason"]): row["letters"] for row in letters},
         accepted_per_second=_accepted_per_second(events, now),
         acked_per_second=busy.acks / ACKED_SECONDS,
-        depth=_capped_depth(*depth),
+        depth=_capped_depth(busy.pending, busy.in_flight, busy.dead, scheduled),
         queues=_queue_summary(queues),
     )
 

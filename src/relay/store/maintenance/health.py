@@ -6,7 +6,6 @@ At most one process at a time holds the reporting lock and measures the queue.
 from __future__ import annotations
 
 import asyncio
-import json
 import math
 import sys
 from collections.abc import AsyncIterator, Mapping
@@ -16,6 +15,7 @@ from datetime import datetime, timedelta
 from uuid import UUID
 
 import asyncpg
+import msgspec
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.telemetry.customers import CustomerActivity
@@ -108,6 +108,15 @@ class LagSample:
     resume_after: UUID | None
 
 
+@dataclass(frozen=True, slots=True)
+class OpenReceipt:
+    """An open receipt and its age in seconds."""
+
+    age: float
+    id: UUID
+    tenant: str
+
+
 class QueueReporter:
     """Measures the delivery queue for metrics, using the connection that holds the lock for reporting them."""
 
@@ -125,6 +134,8 @@ class QueueReporter:
         self._counts_to_skip = 0
         self.scheduled: Mapping[str | None, int] = {}
         """The number of scheduled deliveries of each organization's customers. None is the key of all other tenants."""
+        self.oldest_open: Mapping[str | None, OpenReceipt] = {}
+        """The oldest open receipt at the last measurement, with the same keys as `scheduled`."""
         self.activity: Mapping[str, CustomerActivity] = {}
         """The activity of each organization's customers, as of the last measurement."""
         self.backlog = 0
@@ -153,10 +164,10 @@ class QueueReporter:
         self.activity = customers.organizations
         can_send = row["in_flight"] or lag is not None
         self.backlog = row["pending"] if can_send else 0
-        # This maps each tenant to the age of its oldest open receipt, and whether the tenant is a customer.
-        ages = json.loads(row["oldest_open_ages"] or "{}")
-        self._oldest_open_ages = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
-        non_customer_ages = [age for age, is_customer in ages.values() if not is_customer]
+        receipts = msgspec.json.decode(row["oldest_open"] or "[]", type=list[tuple[str | None, OpenReceipt]])
+        self._oldest_open_ages = {receipt.tenant: max(receipt.age, 0.0) for _, receipt in receipts}
+        self.oldest_open = dict(receipts)  # Each organization's oldest receipt comes last, and replaces the others.
+        non_customer_ages = [receipt.age for organization, receipt in receipts if organization is None]
         return QueueMeasured(
             pending=row["pending"],
             scheduled=await self._count_scheduled(),

@@ -115,7 +115,8 @@ select (select count(*) from deliveries where status = 'pending')
 -- 'in_flight')` would match no partial index. `pending` omits the scheduled deliveries.
 --
 -- A tenant's oldest open receipt considers only active endpoints, because a paused endpoint would keep the alert firing
--- forever. See oldest_open_delivery.sql for the deliveries that count.
+-- forever. See oldest_open_delivery.sql for the deliveries that count. `oldest_open` pairs each tenant's organization
+-- with that receipt, newest first.
 --
 -- Idle endpoints are skipped. Those with a backlog are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found while counting these deliveries.
@@ -127,20 +128,23 @@ select (select count(*) from deliveries where status = 'pending')
     select l.endpoint_id, 'pending'::delivery_status as status from pending_queue l
     union all
     select h.endpoint_id, 'in_flight'::delivery_status from held h
+), oldest as materialized (
+    select distinct on (e.tenant) e.tenant, d.receipt_id as id, date_part('epoch', now() - d.committed_at) as age
+    from endpoint_queue l
+    cross join lateral (
+        select e0.tenant, e0.retry from endpoints e0
+        where e0.id = l.endpoint_id and e0.status = 'active' and e0.removed_at is null offset 0
+    ) e
+    cross join lateral oldest_open_delivery(l.endpoint_id, l.status, e.retry, $1, $2, $3) d
+    order by e.tenant, d.committed_at
 )
 select (select count(*) from all_backlogs()) as pending,
        (select coalesce(sum(h.rows), 0)::bigint from held h) as in_flight,
        (select coalesce(sum(h.expired), 0)::bigint from held h) as leases_expired,
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
-       (select jsonb_object_agg(o.tenant, jsonb_build_array(o.age, is_customer(o.tenant)))::text from (
-        select e.tenant, extract(epoch from now() - min(d.committed_at))::double precision as age
-        from endpoint_queue l
-        cross join lateral (
-            select e0.tenant, e0.retry from endpoints e0
-            where e0.id = l.endpoint_id and e0.status = 'active' and e0.removed_at is null offset 0
-        ) e
-        cross join lateral oldest_open_delivery(l.endpoint_id, l.status, e.retry, $1, $2, $3) d
-        group by e.tenant) o) as oldest_open_ages,
+       (select json_agg(json_build_array(t.parent, o) order by o.age)::text from oldest o
+        cross join lateral (select t0.parent, t0.removed_at from tenants t0 where t0.id = o.tenant offset 0) t
+        where t.parent is null or t.removed_at is null) as oldest_open,
        (select count(*) from delivery_attempts_default) as default_partition_rows,
        (select count(*) from journal_default) as journal_default_partition_rows,
        days_ahead('journal') as journal_days_ahead, days_ahead('delivery_attempts') as attempt_days_ahead,
@@ -206,12 +210,14 @@ where s.breaker <> 'closed' and e.removed_at is null and not is_customer(e.tenan
 
 -- name: dead_by_consumer
 -- parameters:
--- index: deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group
+-- index: tenants_top_level, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group
 select e.name, sum(d.letters)::bigint as count
 from (select d0.endpoint_id, count(*) as letters from deliveries d0
-      where d0.status = 'dead' and d0.discarded_at is null group by d0.endpoint_id) d
-cross join lateral (select e0.name, e0.tenant from endpoints e0 where e0.id = d.endpoint_id offset 0) e
-where not is_customer(e.tenant) group by e.name order by e.name;
+      where d0.status = 'dead' and d0.discarded_at is null
+        and (d0.tenant in (select t.id from tenants t where t.parent is null)) is true
+      group by d0.tenant, d0.endpoint_id) d
+cross join lateral (select e0.name from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+group by e.name order by e.name;
 
 -- name: ensure_partitions
 -- parameters: parent table, days ahead

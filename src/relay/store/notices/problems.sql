@@ -11,10 +11,13 @@ with suspects (tenant, subject) as (
     select r.tenant, null from email_recipients r where r.is_test_due or has_open_problems(r)
     union
     select unnest($3::text[]), null
+), by_tenant as materialized (
+    select x.tenant, array_remove(array_agg(x.subject), null) as subjects from suspects x group by x.tenant
 )
 select coalesce(t.parent, t.id) as owner, t.id as tenant, w.subjects
-from (select x.tenant, array_remove(array_agg(x.subject), null) as subjects from suspects x group by x.tenant) w
-cross join lateral (select t0 as whole, t0.id, t0.parent from tenants t0 where t0.id = w.tenant offset 0) t
+from by_tenant w
+full join (select t0 as whole, t0.id, t0.parent from tenants t0
+           where t0.id = any (array(select tenant from by_tenant)) offset 0) t on t.id = w.tenant
 where exists (select from notice_recipients(t.whole))
 order by 1, t.parent is not null, t.id;
 

@@ -15,21 +15,23 @@ select array(
 select o.id, ($2::integer[])[c.windows_passed + 1] as window_seconds, c.is_failing, c.last_error, count(*) as customers
 from unnest($1::text[]) as o (id)
 cross join lateral (
-    select t0.id from tenants t0 where t0.parent = o.id and t0.parent <> '' and t0.removed_at is null offset 0
-) t
-cross join lateral (
-    select unhealthy_since(s) is not null as is_failing, s.last_error, w.windows_passed
-    from endpoints e
+    select distinct on (e.tenant) unhealthy_since(s) is not null as is_failing, s.last_error, w.windows_passed
+    from (
+        select e0.id, e0.tenant, e0.status from endpoints e0
+        where e0.removed_at is null and e0.tenant = any (array(
+            select t.id from tenants t where t.parent = o.id and t.parent <> '' and t.removed_at is null))
+        order by e0.tenant offset 0
+    ) e
     cross join lateral state_of(e.id) s
     cross join lateral (
         select width_bucket(date_part('epoch', now() - coalesce(unhealthy_since(s), s.answered_at))::integer,
                             $2::integer[]) as windows_passed
     ) w
-    where e.tenant = t.id and e.removed_at is null and w.windows_passed < cardinality($2::integer[])
+    where w.windows_passed < cardinality($2::integer[])
       and (e.status = 'active' or e.status = 'disabled' and (
           select p.cause <> 'manual' and not p.is_confirmed from disabled_periods p
           where p.endpoint_id = e.id and p.enabled_at is null))
-    order by is_failing desc, w.windows_passed limit 1
+    order by e.tenant, is_failing desc, w.windows_passed
 ) c
 group by 1, 2, 3, 4;
 

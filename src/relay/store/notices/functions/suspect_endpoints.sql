@@ -41,13 +41,20 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         from backlogs b
         cross join lateral (select from backlog_before(b.endpoint_id, p_pending_before) limit 1) old_delivery
 
-    ), suspects as (
+    ), by_endpoint as materialized (
         select x.endpoint_id, bool_or(x.symptom = 'old_backlog') as has_backlog,
                bool_and(x.symptom = 'old_dead_letter') as has_only_old_dead_letters
         from symptoms x group by x.endpoint_id
+
+    ), suspects as materialized (
+        select e.id, e.tenant, e.status, e.ordering, e.transformation_enabled, x.has_backlog from by_endpoint x
+        full join (select * from endpoints e0 where e0.id = any (array(select b.endpoint_id from by_endpoint b))) e
+            on e.id = x.endpoint_id
+        where e.removed_at is null
+          -- Only a team is warned of its dead letters' expiry.
+          and (not x.has_only_old_dead_letters or e.tenant in (select t.id from tenants t where t.parent is null))
     )
-    select recipient.tenant, e.id from suspects x
-    cross join lateral (select * from endpoints e0 where e0.id = x.endpoint_id offset 0) e
+    select recipient.tenant, e.id from suspects e
     cross join lateral (
         select e.tenant
         union all
@@ -55,7 +62,7 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         -- a script, or a request that Relay could not build. The interval is relay.domain.notices.problems.FAILING_TIME.
         select t.parent from (
             select e.tenant from state_of(e.id) s
-            where (x.has_backlog and e.status = 'active'
+            where (e.has_backlog and e.status = 'active'
                    and (s.failing_since is null or s.failing_since > now() - interval '2 minutes' or s.last_error = 'http_429'
                         or e.ordering <> 'none' and blocked_since(e.id) is not null))
                or e.transformation_enabled is not null
@@ -64,6 +71,4 @@ returns table (tenant text, endpoint_id uuid) language sql stable as $$
         ) c
         cross join lateral (select t0.parent from tenants t0 where t0.id = c.tenant and t0.parent is not null offset 0) t
     ) recipient
-    where e.removed_at is null
-      and (not x.has_only_old_dead_letters or not is_customer(e.tenant))  -- Only a team is warned of their expiry.
 $$;
