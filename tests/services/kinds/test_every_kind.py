@@ -137,9 +137,9 @@ REPORTS = {
     "dead letter gauge": DEAD,
     "oldest open gauge": {"pending", "retrying"},
     "doctor's dead letters": DEAD,
-    "doctor's endpoints": REJECTED,
-    "overview": REJECTED,
-    "notice": REJECTED,
+    "doctor's endpoints": FAILED,
+    "overview": FAILED,
+    "notice": FAILED,
 }
 
 # The kinds that one request resends.
