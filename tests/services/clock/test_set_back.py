@@ -412,7 +412,7 @@ erased_at finished_at last_used_at made_at measured_at minute pruned_at read_at 
 repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at swept_at
 updated_at verified_at void_at withdrawn_at
 """
-CHOSEN_OR_PROMISED = "deadline deliver_at expires_at previous_secret_expires_at since until"
+CHOSEN_OR_PROMISED = "deadline deliver_at expires_at missing_since previous_secret_expires_at since until"
 
 
 async def test_every_stored_time_is_shifted_or_kept_for_a_reason(sim):
