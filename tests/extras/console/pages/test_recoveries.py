@@ -8,7 +8,7 @@ import pytest
 
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
-from tests.services.resending.recoveries import outage, step
+from tests.services.resending.recoveries import SINCE, outage, recover, step
 from tests.services.resending.replays import finish
 
 PATH = "/console/recoveries"
@@ -43,6 +43,16 @@ async def test_default_period_is_counted_and_then_recovered(harness):
         assert (await harness.relay.count("deliveries where status = 'dead'") == 0) == is_queued
         if not is_queued:
             url = (await browser.post(PATH, form_fields(page))).location
+
+
+async def test_button_after_a_count_sends_the_missing_events_too(harness, browser):
+    await harness.relay.post_event()
+    endpoint = await harness.relay.create()
+    counted = await recover(harness.relay, endpoint=endpoint["id"], missing_since=SINCE["since"], dry_run=True)
+    await browser.post(PATH, form_fields(await browser.get(f"{PATH}/{counted['id']}")))
+    while await step(harness.relay):
+        pass
+    assert await harness.relay.count("deliveries") == counted["count"] == 1
 
 
 def fields_with_token(page):
