@@ -19,6 +19,7 @@ from relay.services.recoveries.models import RecoveryNew, RecoveryShown
 from relay.services.storage_quota import kept_while_disabled
 from relay.store.db.errors import NoSuchTenant
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
+from relay.store.maintenance.clock import end_of_history
 from relay.store.recoveries.jobs import RecoveryStore
 from relay.web.problems import ErrorCode, reject
 
@@ -48,7 +49,10 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
         covered = [found.config async for found in all_endpoints(ctx, tenant) if endpoint_id in (None, found.id)]
         await ctx.use_storage(*map(kept_while_disabled, covered), changes=len(covered))
     since = min(max(new.since, ids.EPOCH), now)  # Clamp the time to the period from 1970 until now.
-    missing_since = None if new.missing_since is None else max(new.missing_since, ids.EPOCH)
+    missing_since = new.missing_since
+    if missing_since is not None:
+        end = await end_of_history(ctx.deps.database, now)
+        missing_since = min(max(missing_since, ids.EPOCH), end + MAX_CLOCK_SKEW)
     spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run, missing_since)
     try:
         recovery = await ctx.deps.store(RecoveryStore).create(ctx.new_id(), spec, ctx.author)
