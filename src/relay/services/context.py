@@ -235,12 +235,16 @@ class UseCase(Generic[P, R]):
     def scope(self) -> Scope:
         return self.permission.scope
 
+    @property
+    def changes_configuration(self) -> bool:
+        """Whether it may have to wait for an apply. Resends and retries, which support staff can run, do not."""
+        return self.scope in (Scope.ADMIN, Scope.OPERATOR) and Scope.SUPPORT not in self.permission.alternatives
+
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
         require_permission(client.caller, self.permission)
-        is_change = self.scope in (Scope.ADMIN, Scope.OPERATOR, Scope.PORTAL)
         try:
             # `borrowing_for` makes the call wait for database connections in its tenant's turn.
-            with store_errors(), borrowing_for(client.caller.tenant, is_change=is_change):
+            with store_errors(), borrowing_for(client.caller.tenant, is_change=self.changes_configuration):
                 if self.is_repair:
                     client.deps.disk.require_space_for_repair(client.caller.actors_tenant, client.caller.actor)
                 elif self.needs_space:
