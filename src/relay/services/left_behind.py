@@ -19,7 +19,7 @@ from relay.store.recoveries.left_behind import search_left_behind
 from relay.store.sources.source_rows import SourceRow
 from relay.web import timestamps
 from relay.wording.commands import Name, command_line
-from relay.wording.customers import tenant_option
+from relay.wording.customers import tenant_option, with_uid
 from relay.wording.left_behind import OVERTAKEN, describe_left_behind, describe_omission
 
 _UNCHECKED = "The change was saved, but the database was too busy to check for missed events."
@@ -103,4 +103,7 @@ def warn_of_skipping(ctx: Context, endpoints: Mapping[UUID, str]) -> list[str]:
 
 def _command(ctx: Context, *arguments: str) -> str:
     names_tenant = ctx.selected_tenant is not None
-    return f"`{command_line(*arguments, options=tenant_option(ctx.tenant) if names_tenant else '')}`"
+    command = command_line(*arguments, options=tenant_option(ctx.tenant) if names_tenant else "")
+    customer = ctx.caller.customer
+    can_use_uid = customer is not None and ctx.caller.actors_tenant == customer.organization
+    return with_uid(f"`{command}`", ctx.tenant, customer.uid if customer and can_use_uid else None)

@@ -76,6 +76,12 @@ async def test_disabled_endpoint_gets_what_it_missed(harness, operator, cause, r
     assert await operator.run("endpoints resume shop --tenant ada") == []
 
 
+async def test_command_names_the_customer_by_its_uid(harness, operator):
+    await outage(harness, name="shop")
+    (command,) = await operator.run("endpoints resume shop --tenant ada")
+    assert command.endswith("--tenant ada")
+
+
 async def test_ordered_endpoint_keeps_its_order(harness, operator):
     endpoint, missed = await ordered_outage(harness)
     await operator.run(f"endpoints update {endpoint['id']} --url {NEW_URL}")
