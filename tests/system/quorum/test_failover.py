@@ -69,7 +69,7 @@ async def test_losing_standbys_under_load_loses_no_event(
     cluster_installation: Installation, cluster: Cluster, receiver: Receiver
 ) -> None:
     gateway = cluster_installation.gateway()
-    cluster_installation.dispatcher()
+    assert cluster_installation.dispatcher().started  # It cannot start without its database.
     add_endpoint(gateway, receiver.url())
     load = Load(gateway)
     async with load.running(DEADLINE):
@@ -96,7 +96,7 @@ async def test_losing_the_primary_under_load_loses_no_event(
     cluster_installation: Installation, cluster: Cluster, receiver: Receiver, rounds
 ) -> None:
     gateway = cluster_installation.gateway()
-    cluster_installation.dispatcher()
+    assert cluster_installation.dispatcher().started  # It cannot start without its database.
     add_endpoint(gateway, receiver.url())
     load = Load(gateway)
     async with load.running(DEADLINE * rounds):
