@@ -105,7 +105,9 @@ def assert_doctor_names_the_cause(installation):
     assert all(each in finding["text"] for each in (ORGANIZATION, "35 of 35", "tls_certificate", "RELAY_CA_FILE"))
     for checks in (direct, through_api):
         [failing] = [each["text"] for each in checks if each["check"] == "failing endpoints"]
-        assert all(each in failing for each in (error_label("tls_certificate"), " 35 "))
+        assert all(each in failing for each in (error_label("tls_certificate"), " 30 "))
+        disabled = [each for each in checks if each["check"].startswith("endpoint ") and "is disabled" in each["text"]]
+        assert len(disabled) == 5
         assert any(f"{uid} / shop" in failing for uid in CUSTOMERS)
     levels = {each["check"]: each["level"] for each in through_api}
     assert (levels["dead letters"], levels["backlog"], levels["dispatcher"]) == ("warning", "warning", "ok")
