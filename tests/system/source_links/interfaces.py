@@ -84,6 +84,8 @@ class Apply(Api):
             return self.tenant.call("POST", "/v1/config/apply", {"config": config, **options}).json()
 
         predicted, made, repeated = (send(config, dry_run=each, **options) for each in (True, False, True))
+        # Only a saved repair has left events behind, which a command can then send.
+        made["warnings"] = [warning for warning in made["warnings"] if "`relay recover " not in warning]
         # An overlap's end depends on the time of the request.
         expected, given = (re.sub(r"until \S+Z", "", str(each["warnings"])) for each in (predicted, made))
         assert (expected, repeated["changes"]) == (given, [])
