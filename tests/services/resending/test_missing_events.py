@@ -6,7 +6,7 @@ from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, PREVIOUS_SCHEMA, SC
 from relay.store.journal.matching import MAX_BYTES
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.ordering.ordered_events import drain
-from tests.services.resending.recoveries import PATH, SINCE, outage, recover
+from tests.services.resending.recoveries import PATH, SINCE, finish, outage, recover, start, step
 from tests.services.resending.replays import pending
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
@@ -98,3 +98,16 @@ async def test_missing_since_is_rejected_while_an_older_process_runs(harness, na
         reply = await harness.send("POST", PATH, SINCE | missing(endpoint))
         assert (reply.status, reply.json().get("code")) == expected
         assert (await harness.send("POST", PATH, SINCE)).status == 202
+
+
+async def test_recovery_waits_for_an_event_that_was_routed_before_the_repair(harness):
+    endpoint = await harness.create(event_types=["other"])
+    await harness.post_event()
+    async with harness.database.transaction() as append:
+        await append.execute("select rules from versions")
+        await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": ["*"]})
+        path = await start(harness, **missing(endpoint))
+        for _ in range(5):
+            await step(harness)
+        assert (await harness.get(path)).json()["examined"] == 0
+    assert (await finish(harness, path))["count"] == 1

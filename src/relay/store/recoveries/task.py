@@ -142,8 +142,10 @@ class TaskStep:
     async def _list(self) -> None:
         """Add the next candidates to the task's list: dead letters, failed pending deliveries and skipped events."""
         task, limits = self._task, self._limits
+        # A user asks for missing events after resuming the endpoint or widening its subscription.
+        repaired_by = task["created_at"] if task["missing_since"] else None
         (skipped,) = await on(self._connection).fetch(
-            "read_skipped_span", task["endpoint_id"], task["since"], limits.settle_seconds
+            "read_skipped_span", task["endpoint_id"], task["since"], limits.settle_seconds, repaired_by
         )
         if skipped["is_settling"]:  # An append that skips the endpoint may still commit.
             await self._continue(Phase.LIST, limits.poll_seconds)

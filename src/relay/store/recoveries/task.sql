@@ -30,11 +30,11 @@ update recovery_tasks t set holds_order = false where t.id = $1 and t.holds_orde
 returning mark_order_keys(t.endpoint_id);
 
 -- name: read_skipped_span
--- parameters: endpoint, since, settle seconds
+-- parameters: endpoint, since, settle seconds, repaired by
 -- index: disabled_periods_pkey
--- Return the span of the periods to recover. An append that began before the endpoint was enabled can still commit an
--- event that skips it, so the span is settling while one is open, for up to 30 seconds. An append of any release reads
--- `versions`, and so holds a lock on it until it ends. A backup does too, but it locks every table.
+-- Return the span of the periods to recover. An append that began before the endpoint was enabled or repaired can still
+-- commit an event that skips it, so the span is settling while one is open, for up to 30 seconds. An append of any release
+-- reads `versions`, and so holds a lock on it until it ends. A backup does too, but it locks every table.
 select s.began, s.ended,
        now() < s.settled_at or exists (
            select from pg_stat_activity a
@@ -45,7 +45,8 @@ select s.began, s.ended,
                            select l.pid from pg_locks l where l.relation = 'schema_backfills'::regclass)) as is_settling
 from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as ended,
              -- Do not wait for a time from before the clock was set back.
-             max(p.enabled_at) filter (where p.enabled_at <= clock_timestamp()) + $3 * interval '1 second' as settled_at
+             greatest(max(p.enabled_at) filter (where p.enabled_at <= clock_timestamp()) + $3 * interval '1 second',
+                      case when $4::timestamptz <= now() then $4 end) as settled_at
       from periods_to_recover($1, $2) p) s;
 
 -- name: list_recovery_events
