@@ -12,13 +12,8 @@ from relay.domain.backups import BackupStatus
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
 from relay.domain.notices.changes import Memory, RateLimit, retry_delay, review
 from relay.domain.notices.handlers import Routing, SeenType
-from relay.domain.notices.problems import (
-    Observer,
-    has_operator_problem,
-    needs_operator,
-    open_problems,
-    remembered_subjects,
-)
+from relay.domain.notices.installation import check_installation, has_operator_problem, needs_operator
+from relay.domain.notices.problems import Observer, open_problems, remembered_subjects
 from relay.domain.notices.rejections import ExpiringKey, FailingProducer, KeptMismatches, MissedType, ProducerError
 from relay.domain.notices.subjects import (
     Backlog,
@@ -65,7 +60,7 @@ class Listener:
                     WatchedTenant("acct_a", endpoints, sources, *letters, producers=producers, **fields)
                 )
             ]
-            findings += [finding for each in installations for finding in observer.check_installation(each)]
+            findings += [finding for each in installations for finding in check_installation(observer, each)]
             items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
             if not items:
                 return kinds

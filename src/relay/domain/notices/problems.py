@@ -12,8 +12,8 @@ One cause gives one notice. The dead letters, retries and backlog of a failing e
 failure, and a source that rejects its requests is not also silent. The reminders of that one problem cover the rest.
 
 A "widespread failure" affects many of an organization's customers at once, and has a notice of its own. A "producer" is
-an API key or an application source that sends events. A "snapshot" is a database transaction that has been open for so
-long that it slows Relay. An endpoint's `can_fix` is false if a tenant other than the recipient's must fix its failure.
+an API key or an application source that sends events. An endpoint's `can_fix` is false if a tenant other than the
+recipient's must fix its failure. The module `installation` has the checks for operators.
 """
 
 from __future__ import annotations
@@ -25,15 +25,12 @@ from enum import StrEnum
 from uuid import UUID
 
 from relay.domain.auth.tenants import TEAM_NOTIFY_AFTER_SECONDS
-from relay.domain.backups import BackupState
-from relay.domain.disk import DiskState, DiskStatus
 from relay.domain.notices.changes import EXPIRY_WARNING_TIME, MEMORY_TIME, REMINDER_TIME, Finding, Memory, Problem
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.sources import find_lost_handler, find_rejections, has_stopped_rejecting, quiet_since
 from relay.domain.notices.subjects import (
     DeadLetters,
-    Installation,
     Subject,
     WatchedEndpoint,
     WatchedSource,
@@ -65,17 +62,6 @@ BLOCKED_TIME = timedelta(days=2)
 
 REJECTING_TIME = timedelta(minutes=1)
 """The longest delay of a notice about rejected requests, unless the recipient is a customer."""
-
-BACKUP_TIME = timedelta(hours=1)
-"""The delay of a notice about an overdue backup. It gives Relay time to make one after being stopped for days."""
-
-REDUNDANCY_TIME = timedelta(minutes=2)
-"""The delay of a notice about a missing standby. A restart or a switchover takes less."""
-REDUNDANCY_REMINDER_TIME = timedelta(days=7)
-"""Its reminders stop after this long, because an operator may run without a spare on purpose."""
-
-DISK_MARGIN = 0.8
-"""Low disk space has ended once this share of the available space would be enough."""
 
 
 class Topic(StrEnum):
@@ -109,16 +95,6 @@ def remembered_subjects(memory: Memory) -> set[UUID]:
 
 def producers_of(topic: str, tenant: WatchedTenant) -> Sequence[FailingProducer]:
     return tenant.expired_keys if topic == Topic.EXPIRED_KEYS else tenant.producers
-
-
-def has_operator_problem(memory: Memory) -> bool:
-    return not memory.unfinished().isdisjoint((Topic.DISK, Topic.BACKUP, Topic.SNAPSHOT, Topic.REDUNDANCY))
-
-
-def needs_operator(installation: Installation) -> bool:
-    has_space = installation.disk is None or installation.disk.state is DiskState.OK
-    is_protected = installation.backups.problem_since is None and not installation.redundancy.is_lost
-    return not has_space or not is_protected or installation.snapshot is not None
 
 
 def open_problems(tenant: WatchedTenant, now: datetime) -> list[Finding]:
@@ -206,53 +182,6 @@ class Observer:
             problem = Problem(Kind.ENDPOINT_DISABLED, since, latest=disabled_at, is_on_hold=was_reported_today)
             is_disabled_again = key in earlier and earlier[key].latest != disabled_at
             yield Finding(key, endpoint, None, replace(problem, is_worse=is_disabled_again))
-
-    def check_installation(self, installation: Installation) -> Iterator[Finding]:
-        disk = Finding(Topic.DISK, installation, Kind.DISK_RECOVERED)
-        yield disk if installation.disk is None else self._check_disk(disk, installation.disk)
-
-        backups = installation.backups
-        finding = Finding(Topic.BACKUP, installation, Kind.BACKUP_RECOVERED, is_over=backups.problem_since is None)
-        since = backups.failing_since if self.is_customer else backups.problem_since
-        if since:
-            cause = None if self.is_customer else backups.state.value
-            problem = Problem(Kind.BACKUP_FAILING, since, grew_at=self.now, cause=cause)
-            if backups.state is BackupState.OVERDUE:
-                problem = replace(problem, delay=BACKUP_TIME, needs_confirmation=True)
-            finding = replace(finding, problem=problem)
-        yield finding
-
-        snapshot = installation.snapshot
-        finding = Finding(Topic.SNAPSHOT, installation, Kind.OLD_SNAPSHOT_ENDED, is_over=snapshot is None)
-        if snapshot is not None and snapshot.is_lasting and not self.is_customer:
-            finding = replace(finding, problem=Problem(Kind.OLD_SNAPSHOT, self.now, grew_at=self.now))
-        yield finding
-
-        yield self._check_redundancy(installation)
-
-    def _check_redundancy(self, installation: Installation) -> Finding:
-        redundancy = installation.redundancy
-        finding = Finding(Topic.REDUNDANCY, installation, Kind.REDUNDANCY_RESTORED, is_over=not redundancy.is_lost)
-        if finding.is_over or self.is_customer:
-            return finding
-        report = self.memory.open_report(finding.key)
-        since = report.since if report and report.since else self.now
-        grew_at = self.now if self.now < since + REDUNDANCY_REMINDER_TIME else None
-        problem = Problem(Kind.REDUNDANCY_LOST, self.now, REDUNDANCY_TIME, needs_confirmation=True)
-        return replace(finding, problem=replace(problem, grew_at=grew_at, cause=redundancy.cause))
-
-    def _check_disk(self, finding: Finding, disk: DiskStatus) -> Finding:
-        if disk.state is DiskState.OK:
-            # The problem is over only if the disk would still be OK with less space and fewer days left.
-            margin_bytes = int(disk.space.available * (1 - DISK_MARGIN))
-            space = replace(disk.space, free=disk.space.free - margin_bytes)
-            days_left = None if disk.days_left is None else disk.days_left * DISK_MARGIN
-            with_margin = DiskStatus(space, days_left)
-            return replace(finding, is_over=with_margin.state is DiskState.OK)
-        kind = Kind.DISK_FULL if disk.state is DiskState.FULL else Kind.DISK_LOW
-        report = self.memory.open_report(finding.key)
-        is_worse = report is not None and (report.kind, kind) == (Kind.DISK_LOW, Kind.DISK_FULL)
-        return replace(finding, problem=Problem(kind, self.now, is_worse=is_worse, grew_at=self.now))
 
     def _check_endpoint(self, endpoint: WatchedEndpoint) -> Finding:
         """Check whether an endpoint is disabled, or is failing as a whole."""

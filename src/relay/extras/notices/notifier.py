@@ -22,15 +22,9 @@ from uuid import UUID
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.notices.changes import MEMORY_TIME, Item, Memory, retry_delay, review
+from relay.domain.notices.installation import check_installation, has_operator_problem, needs_operator
 from relay.domain.notices.notice import EmailFailed, EmailRejected, MailServerUnavailable, Notice
-from relay.domain.notices.problems import (
-    Observer,
-    Topic,
-    has_operator_problem,
-    needs_operator,
-    producers_of,
-    remembered_subjects,
-)
+from relay.domain.notices.problems import Observer, Topic, producers_of, remembered_subjects
 from relay.domain.notices.rejections import ExpiringKey, MissedType
 from relay.domain.notices.subjects import Installation, WatchedEndpoint, WatchedTenant
 from relay.domain.notices.widespread import Stage, due_stage
@@ -238,7 +232,7 @@ class _Step:
         tenant = replace(tenant, unnotified=tuple(self.unnotified.get(tenant.id, ())))
         findings = list(observer.check_tenant(tenant))
         if tenant.id in self.operators or has_operator_problem(memory):
-            installation_findings = list(observer.check_installation(await _read_installation(stores)))
+            installation_findings = list(check_installation(observer, await _read_installation(stores)))
             if tenant.id not in self.operators:
                 # A tenant that is no longer an operator hears only that its earlier problems have ended.
                 installation_findings = [replace(finding, problem=None) for finding in installation_findings]
