@@ -18,7 +18,7 @@ from starlette.types import ASGIApp
 from relay import __version__, broker
 from relay.app.blocked_handlers import check_blocked_handlers
 from relay.app.connections import check_connections, dispatcher_connections
-from relay.app.installation import Installation, check_quorum, check_ready, find_installation
+from relay.app.installation import Installation, check_quorum, check_ready, database_errors, find_installation
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.disk import track_backlog
@@ -363,7 +363,8 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
             announcing = await stack.enter_async_context(
                 installation.database(f"{NAME} announcing", _BROKER_CONNECTIONS, timeout=QUERY_TIMEOUT_SECONDS)
             )
-        yield _Pools(claims, records, housekeeping, retention, announcing)
+        with database_errors():  # Only the start raises these. The loops retry.
+            yield _Pools(claims, records, housekeeping, retention, announcing)
 
 
 statements.load()  # Forked workers share whatever is loaded on import.

@@ -221,8 +221,7 @@ async def _serve(
     if work.settings.public_url is not None:
         app = PublicUrlMiddleware(app, work.settings.public_url, has_portal_origin=deps.portal_origin is not None)
     tls = tls_from_settings(work.settings)
-    with database_errors():
-        await gateway.start()
+    await gateway.start()
     draining = asyncio.create_task(_report_drain(work.stop, emit))
     try:
         emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
@@ -262,17 +261,15 @@ def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener
 
 async def _warn_of_unused_standbys(pools: _Pools) -> None:
     """Warn if the server is configured to commit without waiting for its synchronous standbys."""
-    with database_errors():
-        unused = (await HealthStore(pools.barrier).commit_settings()).unused_standbys_warning
+    unused = (await HealthStore(pools.barrier).commit_settings()).unused_standbys_warning
     if unused is not None:
         logger.warning("standbys_not_waited_for", extra={"fields": {"detail": unused}})
 
 
 async def _warn_of_missing_key(credentials: CredentialStore, settings: Settings) -> None:
     """Warn if nobody can use the gateway yet."""
-    with database_errors():
-        if is_for_other_machines(settings.public_url) and settings.oidc_issuer is None and await credentials.is_open():
-            logger.warning("first_key_missing", extra={"fields": {"detail": NO_KEY_YET.detail}})
+    if is_for_other_machines(settings.public_url) and settings.oidc_issuer is None and await credentials.is_open():
+        logger.warning("first_key_missing", extra={"fields": {"detail": NO_KEY_YET.detail}})
 
 
 def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
@@ -422,7 +419,8 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
         ) as barrier,
         installation.pooled(f"{NAME} api", remaining, timeout=API_SECONDS) as api,
     ):
-        yield _Pools(appends, wakeups, checks, barrier, api)
+        with database_errors():  # Only the start raises these. Requests get 503.
+            yield _Pools(appends, wakeups, checks, barrier, api)
 
 
 program = partial(main, Role.GATEWAY, run_gateway)
