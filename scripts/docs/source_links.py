@@ -5,7 +5,7 @@ import re
 from markdown import Extension, Markdown
 from markdown.preprocessors import Preprocessor
 
-_SOURCE_LINK = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:src|tests|scripts)/[^)\s]+\)")
+_SOURCE_LINK = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:src|tests|scripts|ops|examples|clients|benchmarks)/[^)\s]+\)")
 
 
 class _RemoveLinks(Preprocessor):
