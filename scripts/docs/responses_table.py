@@ -15,9 +15,9 @@ RANGE_DASH = "\N{EN DASH}"
 _ACTIONS = {
     OutcomeReason.ACCEPTED: "acknowledged, even if reading the body fails",
     OutcomeReason.NOT_READY: "retried",
-    OutcomeReason.THROTTLED: "retried; all deliveries to this endpoint wait for `Retry-After`",
+    OutcomeReason.THROTTLED: "retried; the endpoint's other deliveries normally wait for `Retry-After` too",
     OutcomeReason.SERVER_ERROR: "retried",
-    OutcomeReason.GONE: "dead-lettered as `permanent_failure`; the endpoint is disabled until you resume it",
+    OutcomeReason.GONE: "dead-lettered as `permanent_failure`; the endpoint is disabled",
     OutcomeReason.REDIRECTED: "dead-lettered as `permanent_failure`; redirects are never followed",
     OutcomeReason.REJECTED: "dead-lettered as `permanent_failure`",
     OutcomeReason.ODD_STATUS: "retried",
