@@ -7,6 +7,7 @@ LOCK_VENV := .venv-lock
 HA_VENV := .venv-ha
 DOCS_VENV := .venv-docs
 AUDIT_VENV := .venv-audit
+PUBLISH_VENV := .venv-publish
 PIP_TOOLS := pip-tools==7.6.2
 
 # The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
@@ -310,13 +311,25 @@ $(DOCS_VENV)/.installed: requirements/docs.lock $(call if_unusable,$(DOCS_VENV))
 docs: $(DOCS_VENV)/.installed  ## Build the manual as a searchable site in build/site; a broken link fails the build
 	@$(DOCS_VENV)/bin/python -m zensical build --strict --clean
 
-# `make dist HELM=helm` uses your own Helm. Otherwise micromamba downloads one.
+$(PUBLISH_VENV)/.installed: requirements/publish.lock $(call if_unusable,$(PUBLISH_VENV))
+	$(call make_venv,$(PUBLISH_VENV))
+	@$(PUBLISH_VENV)/bin/python $(INSTALL_LOCKS) requirements/publish.lock
+	@touch $@
+
+# `make dist HELM=helm ACTIONLINT=actionlint` uses your own programs. Otherwise micromamba downloads them.
 HELM ?= .tools/helm/bin/helm
+ACTIONLINT ?= .tools/actionlint/bin/actionlint -shellcheck .tools/actionlint/bin/shellcheck
+
+.PHONY: check-workflows
+check-workflows: $(if $(filter .tools/%,$(ACTIONLINT)),.tools/actionlint)  ## Check the GitHub workflows with actionlint and ShellCheck
+	@$(ACTIONLINT) .github/workflows/*.yml
 
 .PHONY: dist
+dist: check-workflows $(PUBLISH_VENV)/.installed
 dist: $(DEV) docs .tools/typescript $(if $(filter .tools/%,$(HELM)),.tools/helm)  ## Build the server's and clients' packages, the Helm chart and the manual in dist/
 	@$(BIN)/python -m scripts.generate_typescript --check
-	@$(BIN)/python -m scripts.build_dist --helm $(HELM) --site build/site
+	@$(BIN)/python -m scripts.build_dist --helm $(HELM) --site build/site --twine $(PUBLISH_VENV)/bin/twine \
+		--repository '$(GITHUB_REPOSITORY)'
 
 .PHONY: reference
 reference: $(DEV) .tools/typescript  ## Regenerate the docs and the clients' types that come from the code
@@ -344,6 +357,7 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 	$(LOCK) $(UPGRADE) --output-file requirements/docs.lock requirements/docs.in
 	$(LOCK) $(UPGRADE) --output-file requirements/fuzz.lock requirements/fuzz.in
 	$(LOCK) $(UPGRADE) --output-file requirements/audit.lock requirements/audit.in
+	$(LOCK) $(UPGRADE) --output-file requirements/publish.lock requirements/publish.in
 
 $(LOCK_VENV)/bin/pip-compile: $(call if_unusable,$(LOCK_VENV))
 	$(call make_venv,$(LOCK_VENV))
@@ -364,6 +378,6 @@ check-platforms: $(RUNTIME)  ## Check that every dependency has a wheel on each 
 
 .PHONY: clean
 clean:  ## Remove build output and tools, but no data
-	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) $(AUDIT_VENV) .tools build dist src/*.egg-info \
+	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) $(AUDIT_VENV) $(PUBLISH_VENV) .tools build dist src/*.egg-info \
 		.cache .mypy_cache .ruff_cache .pytest_cache .import_linter_cache .hypothesis .coverage htmlcov
 	find src clients examples tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

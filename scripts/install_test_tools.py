@@ -448,6 +448,7 @@ def install_conda(packages: Sequence[str], target: Path, final_path: str | None 
 
 
 INSTALLERS: dict[str, Callable[[Path], None]] = {
+    "actionlint": partial(install_conda, ["actionlint=1.7.12", "shellcheck=0.11.0"]),
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "engine": install_engine,
