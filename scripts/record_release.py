@@ -1,6 +1,6 @@
 """Record the interface and a database of the installed version of Relay in tests/released/<version>/.
 
-Run it as `make record-release` on the commit that you release. See tests/released/README.md.
+Run it as `make record-release` on the commit that you release. See RELEASING.md.
 """
 
 import re
@@ -19,7 +19,7 @@ RELEASES = Path(__file__).resolve().parents[1] / "tests" / "released"
 def main() -> None:
     """Record both guards, unless this version is already recorded."""
     if not re.fullmatch(r"\d+\.\d+\.\d+", __version__):
-        sys.exit(f"{__version__} is not a release. Set the version first, as tests/released/README.md describes.")
+        sys.exit(f"{__version__} is not a release. Set the version first, as RELEASING.md describes.")
     target = RELEASES / __version__
     if target.exists():
         sys.exit(f"Relay {__version__} is already recorded in {target}. Raise the version to record a new release.")

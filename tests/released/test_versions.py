@@ -12,5 +12,5 @@ def test_recorded_version_gains_no_migration():
     is_released = parse_version(THIS_RELEASE) <= parse_version(newest.name)
     assert not (is_released and added), (
         f"{newest.name} is released, so it cannot gain {', '.join(added)}. "
-        'First follow "Start the next version" in tests/released/README.md.'
+        'First follow "Start the next version" in RELEASING.md.'
     )

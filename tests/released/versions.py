@@ -10,4 +10,4 @@ def parse_version(version):
 RELEASES = sorted(Path(__file__).parent.glob("[0-9]*"), key=lambda path: parse_version(path.name), reverse=True)
 """The directory of each release, newest first."""
 
-assert RELEASES, "No release is recorded. See tests/released/README.md."
+assert RELEASES, "No release is recorded. See RELEASING.md."
