@@ -67,6 +67,7 @@ nav:
   - Serving customers:
       - guides/customers.md
       - guides/portal.md
+      - guides/mcp-events.md
       - guides/replace-your-sender.md
       - guides/migrating-from-svix.md
   - Administration:

@@ -13,7 +13,7 @@ PYTHON_LOCKS = (
     *sorted(ROOT.glob("requirements/*.lock")),
     ROOT / "ops/patroni/requirements.lock",
 )
-NPM_LOCK = ROOT / "clients/typescript/package-lock.json"
+NPM_LOCKS = (ROOT / "clients/typescript/package-lock.json", ROOT / "examples/mcp-events/package-lock.json")
 LOCK_SECONDS = 600.0
 
 # pip-audit reports a connection error as a long traceback. Without --strict, it skips packages that it cannot look up.
@@ -40,7 +40,8 @@ def passes(lock: Path, *arguments: str) -> bool:
 
 
 def main() -> None:
-    audits = {lock: (*PIP_AUDIT, f"--requirement={lock.name}") for lock in PYTHON_LOCKS} | {NPM_LOCK: NPM_AUDIT}
+    audits = {lock: (*PIP_AUDIT, f"--requirement={lock.name}") for lock in PYTHON_LOCKS}
+    audits |= dict.fromkeys(NPM_LOCKS, NPM_AUDIT)
     failed = [str(lock.relative_to(ROOT)) for lock, arguments in audits.items() if not passes(lock, *arguments)]
     if failed:
         sys.exit(

@@ -240,10 +240,10 @@ def install_npm(target: Path) -> None:
     npm("install", "--prefix", target, "--no-save", "--no-package-lock", *NPM_PACKAGES)
 
 
-def install_typescript(target: Path) -> None:
-    """Install the compiler and the type generator that the TypeScript client locks."""
+def install_npm_lock(project: str, target: Path) -> None:
+    """Install the npm packages that a directory of this repository locks."""
     for name in ("package.json", "package-lock.json"):
-        shutil.copy(ROOT / "clients/typescript" / name, target)
+        shutil.copy(ROOT / project / name, target)
     npm("ci", "--prefix", target.resolve())  # npm rejects the lock file if the path has a symlink.
 
 
@@ -461,6 +461,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "kafka": partial(download_jars, KAFKA),
     "kube-apiserver": partial(install_conda, ["kubernetes-server=1.34.3", "etcd=3.4.16"]),
     "kubernetes": install_kubernetes,
+    "mcp-events": partial(install_npm_lock, "examples/mcp-events"),
     "minio": partial(install_conda, ["minio-server=2025.01.20"]),
     "npm": install_npm,
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
@@ -469,7 +470,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "sqlalchemy": install_sqlalchemy,
     "ssh": install_ssh,
     "svix": install_svix,
-    "typescript": install_typescript,
+    "typescript": partial(install_npm_lock, "clients/typescript"),
     "vendors": install_vendors,
     "wheels": download_wheels,
 }
