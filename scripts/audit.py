@@ -40,8 +40,8 @@ def passes(lock: Path, *arguments: str) -> bool:
 
 
 def main() -> None:
-    audits = {lock: (*PIP_AUDIT, f"--requirement={lock.name}") for lock in PYTHON_LOCKS}
-    audits |= dict.fromkeys(NPM_LOCKS, NPM_AUDIT)
+    python_audits = {lock: (*PIP_AUDIT, f"--requirement={lock.name}") for lock in PYTHON_LOCKS}
+    audits = python_audits | dict.fromkeys(NPM_LOCKS, NPM_AUDIT)
     failed = [str(lock.relative_to(ROOT)) for lock, arguments in audits.items() if not passes(lock, *arguments)]
     if failed:
         sys.exit(
