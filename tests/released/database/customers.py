@@ -37,6 +37,7 @@ class Customers:
         self.scenario.post("nobody.subscribed", headers=self.shop)
         self._portal_sessions()
         self._keys()
+        self._revoked_secret()
         self._finished_erasure()
         self._svix_history()
 
@@ -81,6 +82,15 @@ class Customers:
         scenario.check("credentials", "restricted key creates a queue endpoint", queue, 422)
         erasure = self._call("POST", "/v1/erasures?tenant=*", {"subject": "nobody"})
         scenario.reads.append((f"/v1/erasures/{erasure['id']}", self.admin))
+
+    def _revoked_secret(self):
+        scenario, revoked = self.scenario, "a secret that has leaked since"
+        scenario.endpoint("leaked", "unused.*", ORGANIZATION, signature="relay", secret=revoked)
+        rotated = self._call("POST", f"{scenario.path('leaked')}/rotate-secret", {"overlap_seconds": 0})
+        config = encode({"config": {"endpoints": {"leaked": {"secret": revoked}}}})
+        scenario.check("actions", "apply an old file", request("POST", "/v1/config/apply", self.admin, config), 200)
+        read = request("GET", f"{scenario.path('leaked')}/secret", self.admin)
+        scenario.check("actions", "secret after the apply", read, 200, secret=rotated["secret"])
 
     def _finished_erasure(self):
         event = self.scenario.post("user.updated", headers=self.shop | {"Relay-Subject": "ada"})

@@ -2,7 +2,8 @@
 
 from datetime import UTC, datetime
 
-from tests.released.database.calls import request
+from tests.released.database.calls import bearer, request
+from tests.released.database.customers import ORGANIZATION
 from tests.released.database.scenario import DISTANT_RETRY, LATE_RETRY
 
 EXPIRING = {"Relay-Tenant": "acct_expiring"}
@@ -50,6 +51,23 @@ class Jobs:
         remaining = request("GET", "/v1/dead-letters?consumer=bulk", scenario.operator)
         scenario.check("jobs", "bulk discard", remaining, 200, data=[])
         self._replay_as_listed()
+        self._restricted_recovery()
+
+    def _restricted_recovery(self):
+        """Let a restricted key, which uses its customer's quotas, recover an event that its endpoint missed."""
+        scenario = self.scenario
+        customer = {"Relay-Tenant": scenario.call("POST", "/v1/tenants", {"name": "repairing"}, ORGANIZATION)["id"]}
+        key = bearer(scenario.call("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]}, customer)["secret"])
+        scenario.endpoint("repaired", "unused.*", customer)
+        scenario.endpoint("holds-missed", "missed.*", customer)
+        scenario.call("POST", f"{scenario.path('holds-missed')}/pause", headers=customer)
+        missed = scenario.post("missed.event", b'{"missed": true}', customer)
+        scenario.call("PATCH", scenario.path("repaired"), {"event_types": ["missed.*"]}, key)
+        fields = {"endpoint": "repaired", "since": "2020-01-01", "missing_since": "2020-01-01"}
+        path = f"/v1/recoveries/{scenario.call('POST', '/v1/recoveries', fields, key)['id']}"
+        scenario.reads.append((path, customer))
+        scenario.check("jobs", "recovery of missing events", request("GET", path, key), 200, status="done", count=1)
+        scenario.checks["replayed"]["/repaired"] = [missed["payload"].decode()]
 
     def _listed_failures(self):
         """Leave a discarded dead letter and a distant retry. A retry is listed as failed, and never expires."""

@@ -1,18 +1,24 @@
-"""Add an endpoint that subscribes to notices, and has heard of two silent sources and a failing producer."""
+"""Add an endpoint that subscribes to notices, and has heard of silent sources, a producer and expiring keys."""
 
-from tests.released.database.calls import request, send
+import asyncio
+from datetime import timedelta
+
+from tests.released.database.calls import bearer, request, send
 from tests.released.database.scenario import encode
 from tests.released.database.vendors import ingest_path
 
 TENANT = {"Relay-Tenant": "acct_notices"}
 PATH = "/notices"
 SOURCES = ("stays-silent", "speaks-again")
+EXPIRING_KEYS = {"expires-soon": timedelta(days=3), "has-expired": timedelta(minutes=-1)}
+# Relay warns only of a long-lived key that is in use.
+_AGE_KEY = "update keys set created_at = '2020-01-01', last_used_at = now(), expires_at = now() + $2 where name = $1"
 
 
 class Notices:
-    """The notices' part of a `Scenario`."""
+    """The notices' part of a `Scenario`. It ages its keys in the database of `relay`."""
 
-    def __init__(self, scenario):
+    def __init__(self, scenario, relay):
         self.scenario = scenario
         scenario.call("POST", "/v1/tenants", {"id": TENANT["Relay-Tenant"], "name": "Notices"})
         scenario.tenants.append(TENANT)
@@ -23,12 +29,18 @@ class Notices:
         self.sources = [scenario.call("POST", "/v1/sources", fields | {"name": name}, TENANT) for name in SOURCES]
         scenario.call("PUT", "/v1/schemas/report.sent/v1", {"required": ["total"]}, TENANT)
         invalid = request("POST", "/v1/events", scenario.operator | TENANT, b'{"type": "report.sent"}')
+        keys = {}
+        for name, time_left in EXPIRING_KEYS.items():
+            keys[name] = scenario.call("POST", "/v1/keys", {"name": name, "scopes": ["ingest"]}, TENANT)["secret"]
+            asyncio.run(relay.fetch(_AGE_KEY, name, time_left))
+        expired = request("POST", "/v1/events", bearer(keys["has-expired"]), b'{"type": "report.late"}')
         for _ in range(5):
+            assert send(scenario.client, expired).status_code == 401
             assert send(scenario.client, invalid).status_code == 422
 
     def write_history(self):
         scenario = self.scenario
-        expected = (*SOURCES, "producer_failing")
+        expected = (*SOURCES, *EXPIRING_KEYS, "report.sent")
 
         def are_reported():
             text = b"".join(each.body for each in scenario.receiver.requests if each.path == PATH).decode()
@@ -46,7 +58,7 @@ class Notices:
         )
         found = scenario.call("GET", "/v1/signals", headers=TENANT)["problems"]
         problems = [{name: each[name] for name in ("kind", "name", "cause")} for each in found]
-        assert "schema" in [each["cause"] for each in problems]
+        assert {"schema", "key_expired"} <= {each["cause"] for each in problems}
         scenario.check("actions", "open problems", request("GET", "/v1/signals", headers), 200, problems=problems)
         # Otherwise the source could be silent again before the dispatcher checks it.
         patient = request("PATCH", f"/v1/sources/{source['id']}", headers, encode({"expect_every_seconds": 86400}))

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import asyncpg
 
-from tests.released.database import application, certificates, daily_backups, data_directory
+from tests.released.database import application, certificates, clock, daily_backups, data_directory
 from tests.released.database.calls import connect, request, send
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.customers import Customers
@@ -25,7 +25,8 @@ from tests.released.database.forwarding import Forwarding
 from tests.released.database.handlers import Handlers
 from tests.released.database.inflow import Inflow
 from tests.released.database.jobs import Jobs
-from tests.released.database.notices import Notices
+from tests.released.database.missed_types import MissedTypes
+from tests.released.database.notices import EXPIRING_KEYS, Notices
 from tests.released.database.payload_versions import PayloadVersions
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
@@ -74,6 +75,11 @@ DEADLINE_COLUMNS = [
     ("producer_errors", "first_at"),
     ("producer_errors", "last_at"),
     ("endpoint_state", "last_success_at"),
+    ("keys", "expires_at"),
+    ("keys", "last_used_at"),
+    ("portal_usage", "since"),
+    ("channel_checks", "checked_at"),
+    ("clock_periods", "read_at"),  # A reading in the future would make Relay move the other deadlines again.
     *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
 ]
 DEADLINE_JSON_KEYS = [
@@ -81,7 +87,14 @@ DEADLINE_JSON_KEYS = [
     ("sources", "seen_types", "missed_since"),
     ("email_recipients", "memory", "expires_at"),
 ]
-DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at", "scheduled_for", "deliver_at", "deliverAt"]
+DEADLINE_FIELDS = [
+    "next_attempt_at",
+    "previous_secret_expires_at",
+    "scheduled_for",
+    "deliver_at",
+    "deliverAt",
+    "last_used_at",
+]
 
 
 def record(directory: Path) -> None:
@@ -126,9 +139,11 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
     _run(relay, "migrate")
     _run(relay, "mark-restored")
     operator_key = json.loads(_run(relay, "keys", "create", "ops", "--local", "--scope", "operator"))["secret"]
+    clock.set_back(relay)
     gateway, dispatcher = relay.gateway(), relay.dispatcher()
     with connect(gateway.url) as client, connect(gateway.url) as browser:
         scenario = Scenario(client, receiver, operator_key)
+        clock.finish_step(scenario, relay)
         # The scenario itself comes last, because its history ends with a request in flight.
         parts = [
             Customers(scenario),
@@ -148,7 +163,8 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Throttling(scenario),
             Inflow(scenario),
             Search(scenario, relay),
-            Notices(scenario),
+            Notices(scenario, relay),
+            MissedTypes(scenario, relay),
             SourceOutcomes(scenario),
             Emails(scenario, inbox),
             scenario,
@@ -223,7 +239,8 @@ def _read_everything(scenario):
 def _without_current_time(started, fields):
     """Drop the fields that follow the present.
 
-    These are a key's last use, the next attempt after the sequencer's release, and the state of a planned wait.
+    These are a key's last use or near expiry, the next attempt after the sequencer's release, and the state of a
+    planned wait.
     """
     if fields.get("state") == "scheduled":
         del fields["state"]
@@ -233,6 +250,8 @@ def _without_current_time(started, fields):
     # The test reads with other keys, so only this one keeps its time.
     if fields.get("name") != "support":
         fields.pop("last_used_at", None)
+    if fields.get("name") in EXPIRING_KEYS:
+        fields.pop("expires_at", None)
     if (due := fields.get("next_attempt_at")) and started <= datetime.fromisoformat(due) <= datetime.now(UTC):
         del fields["next_attempt_at"]
     return fields

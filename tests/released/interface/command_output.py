@@ -68,6 +68,7 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _bulk_update,
         _unreached_types,
         _skipped_events,
+        _repairs,
         _catch_up,
         _backups,
     ):
@@ -380,6 +381,17 @@ def _skipped_events(cli: _Recorder) -> None:
     accepted = relay.call("POST", "/v1/events", json={"type": "skipped"})
     cli.run("events show {skipped_receipt}", skipped_receipt=accepted["receipt_id"])
     cli.run("events list --status not_sent --type skipped")
+
+
+def _repairs(cli: _Recorder) -> None:
+    relay, revoked = cli.relay, "a secret that has leaked since"
+    relay.add_endpoint("repaired", "/repaired", secret=revoked)
+    relay.call("POST", "/v1/events", json={"type": "overlooked"})
+    cli.run("endpoints update repaired --type overlooked")
+    cli.run("recover --since 1h --endpoint repaired --missing-since 1h")
+    cli.run("endpoints rotate-secret repaired --overlap 0")
+    config = {"endpoints": {"repaired": {"secret": revoked}}}
+    cli.run("apply {revoked}", revoked=relay.write_file("relay.json", json.dumps(config)))
 
 
 def _catch_up(cli: _Recorder) -> None:
