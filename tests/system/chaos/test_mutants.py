@@ -5,8 +5,6 @@ import pytest
 from scripts.chaos_mutants import MUTANTS, ROOT, PatchError, apply_patch, read_verdict
 from tests.system.chaos.violation import Violation
 
-pytestmark = pytest.mark.slow
-
 PATCH = "A description.\n\n--- a/limit.py\n+++ b/limit.py\n@@ -7 +7 @@\n-LIMIT = 1\n+LIMIT = 2\n"
 
 
