@@ -21,8 +21,9 @@ export async function authenticate(token) {
   return agents.find((agent) => timingSafeEqual(hash(agent.token), hash(token)));
 }
 
-/** Return whether an agent may have a subscription, which has a `name` and `arguments`. */
-export async function isAllowed(principal, subscription) {
+/** Return whether an agent may have a subscription to a customer's events. It has a `name` and `arguments`. */
+export async function isAllowed(principal, customer, subscription) {
   const agents = await readAgents();
-  return agents.some((agent) => agent.id === principal && agent.events.includes(subscription.name));
+  const matching = agents.filter((agent) => agent.id === principal && agent.customer === customer);
+  return matching.some((agent) => agent.events.includes(subscription.name));
 }

@@ -1,9 +1,11 @@
 // Stores each subscription as a customer's endpoint in Relay. The endpoint's name is the subscription's ID.
 import { readFileSync } from "node:fs";
 import { EventsError } from "@modelcontextprotocol/server/ext/events";
+import { EVENT_TYPES } from "./product.mjs";
 
 const { RELAY_URL = "http://127.0.0.1:8080", RELAY_API_KEY } = process.env;
 if (!RELAY_API_KEY) throw new Error("Set RELAY_API_KEY to your organization's admin key.");
+const API_URL = `${RELAY_URL.replace(/\/$/, "")}/v1`;
 
 // These override the organization's endpoint defaults.
 const OPTIONS = {
@@ -27,7 +29,7 @@ async function call(tenant, method, path, body) {
   const headers = { Authorization: `Bearer ${RELAY_API_KEY}`, "Content-Type": "application/json" };
   if (tenant) headers["Relay-Tenant"] = tenant;
   const signal = AbortSignal.timeout(30_000);
-  const response = await fetch(`${RELAY_URL}/v1/${path}`, { method, headers, signal, body: JSON.stringify(body) });
+  const response = await fetch(`${API_URL}/${path}`, { method, headers, signal, body: JSON.stringify(body) });
   if (method === "DELETE" && [204, 404].includes(response.status)) return response.ok;
   const result = await response.json();
   if (response.ok) return result;
@@ -84,9 +86,11 @@ export function relayStore(tenant) {
 
     // Metadata is not encrypted, so the URL and the secrets stay out of it.
     async put({ id, url, secret, previousSecret, ...subscription }) {
-      const metadata = { mcp: JSON.stringify(subscription) };
+      const metadata = { mcp: JSON.stringify({ ...subscription, customer: tenant }) };
+      // The SDK passes the arguments as they were sent, with undeclared fields and without defaults.
+      const data = EVENT_TYPES[subscription.name].inputSchema?.parse(subscription.arguments) ?? {};
       // With the expiry in the filter, Relay enforces it even while this server is down.
-      const filter = { data: subscription.arguments, time: { $lt: new Date(subscription.expiresAt).toISOString() } };
+      const filter = { data, time: { $lt: new Date(subscription.expiresAt).toISOString() } };
       const endpoint = await find(id);
       if (endpoint) {
         await call(tenant, "POST", `endpoints/${endpoint.id}/rotate-secret`, { secret, overlap_seconds: 300 });

@@ -33,11 +33,11 @@ function extensionOf(customer) {
 }
 
 /** Return the error that rejects or ends a subscription, if there is one. */
-async function accessError(principal, subscription) {
+async function accessError(principal, customer, subscription) {
   if (!Object.hasOwn(EVENT_TYPES, subscription.name)) {
     return new EventsError("notFound", "This event type does not exist.", { kind: "event" });
   }
-  if (!(await isAllowed(principal, subscription))) {
+  if (!(await isAllowed(principal, customer, subscription))) {
     return new EventsError("forbidden", "You do not have access to this event type.");
   }
 }
@@ -46,7 +46,7 @@ const mcp = createMcpHandler(({ authInfo }) => {
   const { principal, customer } = authInfo.extra;
   const server = new McpServer({ name: "acme", version: "1.0.0" }, { extensions: [extensionOf(customer)] });
   server.server.use("events/subscribe", async (request, context, next) => {
-    const error = await accessError(principal, request.params);
+    const error = await accessError(principal, customer, request.params);
     if (error) throw error;
     const result = await next(request, context);
     delete result.deliveryStatus; // The SDK does not see Relay's attempts, so it would never report a failure.
@@ -70,7 +70,7 @@ async function sweepEndpoint(endpoint, now) {
     if (now - subscription.expiresAt > Number(MCP_SWEEP_MS)) await removeEndpoint(endpoint);
     return;
   }
-  const error = await accessError(subscription.principal, subscription);
+  const error = await accessError(subscription.principal, subscription.customer, subscription);
   if (error) {
     // The SDK terminates only registered types, and this one may have left EVENT_TYPES.
     const definition = { ...WEBHOOK_ONLY, payloadSchema: z.object({}) };

@@ -82,7 +82,7 @@ async def test_the_guide_delivers_matching_events_to_the_official_client(example
 
 
 async def test_a_subscription_survives_a_restart_and_a_refresh_rotates_its_secret(example, callback):
-    async with example.run():
+    async with example.run(RELAY_URL=f"{example.relay.base_url}/"):
         first = example.subscribe(ttlMs=600_000)
     (before,) = example.endpoints()
     assert await example.outcome(example.publish()) == "delivered"
@@ -229,3 +229,26 @@ async def test_the_sweep_terminates_a_subscription(example, callback, code):
     message = Webhook(SECRET).verify(*callback.requests[0])
     assert (message["type"], message["error"]["code"]) == ("terminated", code)
     assert {endpoint["name"] for endpoint in example.endpoints()} == {"ordinary", "damaged"}
+
+
+async def test_an_agent_that_moves_to_another_customer_loses_its_subscription(example, callback):
+    async with example.run():
+        example.subscribe()
+    agents = example.directory / "agents.json"
+    agents.write_text(agents.read_text().replace("cus_42", "cus_43"))
+
+    async with example.run():
+        await until(lambda: callback.requests, "the agent got a request")
+
+    assert Webhook(SECRET).verify(*callback.requests[0])["error"]["code"] == FORBIDDEN
+    assert example.endpoints() == []
+
+
+async def test_the_filter_has_the_schemas_defaults_and_no_undeclared_argument(example):
+    product = example.directory / "product.mjs"
+    product.write_text(product.read_text().replace("strictObject", "object").replace("optional()", 'default("USD")'))
+    async with example.run():
+        example.subscribe(arguments={"private_note": {"$startsWith": "a"}})
+
+    (endpoint,) = example.endpoints()
+    assert endpoint["filter"]["data"] == {"currency": "USD"}
