@@ -232,7 +232,7 @@ async def _diagnose_endpoints(api: ApiReader, by_tenant: Mapping[str, SignalsSho
         advice = "The console's Customers page lists every failing customer."
         findings.append(skipped("endpoints", f"Only {len(endpoints):,} endpoints were read. {advice}"))
     if not findings:
-        findings.append(ok("endpoints", f"None of {len(endpoints):,} is failing"))
+        findings.append(ok("endpoints", f"None of {len(endpoints):,} has a lasting failure"))
     return (*findings, *sources.subscription_findings(endpoints))
 
 
