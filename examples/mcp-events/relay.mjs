@@ -94,7 +94,7 @@ export function relayStore(tenant) {
       const endpoint = await find(id);
       if (endpoint) {
         await call(tenant, "POST", `endpoints/${endpoint.id}/rotate-secret`, { secret, overlap_seconds: 300 });
-        await call(tenant, "PATCH", `endpoints/${endpoint.id}`, { filter, metadata });
+        await call(tenant, "PATCH", `endpoints/${endpoint.id}`, { ...OPTIONS, filter, metadata });
       } else {
         const headers = { "X-MCP-Subscription-Id": id };
         const fields = { name: id, url, secret, headers, event_types: [subscription.name], filter, metadata };

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 import signal
 import socket
 import threading
@@ -10,6 +11,7 @@ from datetime import UTC, datetime
 import pytest
 from standardwebhooks import Webhook
 
+from tests.docs.tree import ROOT
 from tests.support.doc_blocks import all_blocks
 from tests.support.installation import LOOPBACK, api, free_port
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
@@ -252,3 +254,28 @@ async def test_the_filter_has_the_schemas_defaults_and_no_undeclared_argument(ex
 
     (endpoint,) = example.endpoints()
     assert endpoint["filter"]["data"] == {"currency": "USD"}
+
+
+async def test_a_refresh_applies_an_edited_transformation(example, callback):
+    async with example.run():
+        example.subscribe()
+    script = example.directory / "transformation.js"
+    script.write_text(script.read_text().replace("  webhook.payload =", "  delete payload.email;\n  webhook.payload ="))
+    async with example.run():
+        example.subscribe()
+
+    assert await example.outcome(example.publish(email="private@example.com")) == "delivered"
+    assert json.loads(callback.requests[0][0])["data"] == {"invoice": "inv_1", "currency": "EUR"}
+
+
+async def test_an_input_schema_can_map_arguments_to_a_filter(example):
+    product = example.directory / "product.mjs"
+    schema = "z.strictObject({ min: z.number() }).transform(({ min }) => ({ total: { $gte: min } }))"
+    assert schema in (ROOT / "docs/guides/mcp-events.md").read_text()
+    product.write_text(re.sub(r"inputSchema: .*", f"inputSchema: {schema},", product.read_text()))
+    async with example.run():
+        example.subscribe(arguments={"min": 5})
+        example.subscribe(arguments={"min": 5})
+
+    assert await example.outcome(example.publish(total=4)) == "no_subscribers"
+    assert await example.outcome(example.publish(total=6)) == "delivered"
