@@ -27,7 +27,7 @@ def test_every_package_is_built_with_its_contents(tmp_path):
     output.mkdir()
     (site / "index.html").write_text("The manual")
 
-    build_all(tmp_path, output, downloaded("helm") / "bin/helm", site)
+    build_all(tmp_path, output, downloaded("helm") / "bin/helm", site, repository=None)
 
     semantic = __version__.replace(".dev", "-dev.")
     expected = {
