@@ -60,7 +60,8 @@ export const removeEndpoint = (endpoint) => call(endpoint.tenant, "DELETE", `end
 
 /** Resume an endpoint that a 410 disabled. In MCP, that status rejects only one event. */
 export async function resumeAfterGone(endpoint) {
-  if (endpoint.state === "disabled" && endpoint.state_reason.includes("410 Gone")) {
+  // The reason's wording can change, so match only the status code.
+  if (endpoint.state === "disabled" && /\b410\b/.test(endpoint.state_reason)) {
     await call(endpoint.tenant, "POST", `endpoints/${endpoint.id}/resume`);
   }
 }
