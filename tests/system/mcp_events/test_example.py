@@ -233,6 +233,23 @@ async def test_the_sweep_terminates_a_subscription(example, callback, code):
     assert {endpoint["name"] for endpoint in example.endpoints()} == {"ordinary", "damaged"}
 
 
+async def test_the_sweep_does_not_wait_for_an_agents_response(example, callback):
+    async with example.run():
+        example.subscribe()
+        example.subscribe(agent="bob")
+    example.allow()
+    callback.shutdown()  # The socket still listens, but nothing responds.
+    callback.socket.settimeout(WAIT_SECONDS)
+
+    async with example.run():
+        with callback.socket.accept()[0] as first, callback.socket.accept()[0]:
+            first.settimeout(0.1)
+            with first.makefile("rb") as request, pytest.raises(TimeoutError):
+                request.read()  # It returns only if the example has given up on the first agent.
+
+    assert example.endpoints() == []
+
+
 async def test_an_agent_that_moves_to_another_customer_loses_its_subscription(example, callback):
     async with example.run():
         example.subscribe()
