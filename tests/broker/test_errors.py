@@ -10,6 +10,7 @@ from contextlib import suppress
 
 import pytest
 import redis
+from redis.asyncio.sentinel import MasterNotFoundError
 
 from relay.broker import BrokerUnavailable, RedisStreams
 from relay.broker.errors import translate_error
@@ -306,6 +307,7 @@ async def test_malformed_reply_raises_broker_unavailable(connect: Connect, raw_r
         (redis.ResponseError("BUSY Redis is busy running a script."), "BUSY", "SCRIPT KILL"),
         (redis.exceptions.MovedError("1234 127.0.0.1:7001", status_code="MOVED"), "MOVED", "Redis Cluster"),
         (redis.exceptions.MasterDownError("Link with MASTER is down"), "refused", "MASTER is down"),
+        (MasterNotFoundError("No master found: unknown command 'SENTINEL'"), "no_sentinel", "redis://"),
         (redis.ResponseError("ERR new\nwords"), "refused", "ERR new words"),
         (redis.ConnectionError(), "unreachable", "ConnectionError"),
         (redis.TimeoutError("Timeout connecting to server"), "timeout", "3"),

@@ -90,7 +90,10 @@ def translate_error(error: Exception, *, display_url: str, stream: str, timeout:
         reason, message = "unusable", str(error)
     elif code in _MESSAGES:
         reason, message = code, _MESSAGES[code].format(stream=stream)
-    elif isinstance(error, MasterNotFoundError):
+    elif "unknown command" in str(error):  # Do not quote this error, because it has the command's arguments.
+        asked_sentinel = "sentinel" in str(error).lower()
+        reason, message = ("no_sentinel", _NOT_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
+    elif isinstance(error, MasterNotFoundError):  # redis-py 8.2 also raises this for the unknown command above.
         reason, message = "no_primary", _NO_PRIMARY
     elif isinstance(error, AuthenticationError):
         reason, message = "WRONGPASS", _MESSAGES["WRONGPASS"]
@@ -99,9 +102,6 @@ def translate_error(error: Exception, *, display_url: str, stream: str, timeout:
         reason, message = "timeout", f"did not respond within {timeout:g} s{tls_hint}"
     elif any(text in str(error) for text in _ID_EXHAUSTED_ERRORS):
         reason, message = "last_id", _ID_EXHAUSTED.format(stream=stream)
-    elif "unknown command" in str(error):  # Do not quote this error, because it has the command's arguments.
-        asked_sentinel = "sentinel" in str(error).lower()
-        reason, message = ("no_sentinel", _NOT_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
     elif isinstance(error, ResponseError):
         reason, message = "refused", f"returned an error: {_one_line(error)}"
     else:
