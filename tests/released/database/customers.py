@@ -16,9 +16,8 @@ class Customers:
         self.scenario = scenario
         portal = {"name": "SaaS", "color": "#4f46e5", "frame_ancestors": ["https://app.example.com"]}
         tenant = {"id": ORGANIZATION["Relay-Tenant"], "name": "SaaS", "kind": "organization", "portal": portal}
-        scenario.call(
-            "POST", "/v1/tenants", tenant | {"endpoint_defaults": {"timeout_seconds": 60, "breaker_holds": "all"}}
-        )
+        defaults = {"timeout_seconds": 60, "breaker_holds": "all", "http_version": "1.1"}
+        scenario.call("POST", "/v1/tenants", tenant | {"endpoint_defaults": defaults})
         settings = {"restrict_customer_keys": True, "svix_payload_retention": True}
         scenario.call("PATCH", f"/v1/tenants/{tenant['id']}", settings)
         key = {"name": "backend", "scopes": ["admin"], "expires_at": "2999-01-01T00:00:00Z"}
