@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import io
 import json
 import os
 import signal
 import socket
 import stat
 import subprocess
+import threading
 from pathlib import Path
 from typing import Any
 
 import httpx
 import pytest
 
+from relay import settings
+from relay.app.up import LocalStack
+from relay.cli.demo import Demo
+from relay.cli.output.streams import Streams
 from relay.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import (
     LOOPBACK,
@@ -88,6 +94,26 @@ async def test_demo_sends_event_and_shows_closed_receipt(running: Installation) 
     async with httpx.AsyncClient(trust_env=False) as client:
         arrived = (await client.get(f"{service.started['receiver']}/received?path=/verify/demo")).json()["data"]
     assert {each["status"] for each in arrived} == {200}
+
+
+@pytest.mark.slow
+def test_demo_subscribes_only_a_receiver_that_has_the_secret(standalone):
+    """Otherwise, an event that the user posts in between would get 401 and become a dead letter."""
+    service, output = standalone.up("--dev"), io.StringIO()
+    stack = LocalStack(
+        gateway=service.url,
+        dispatcher="",
+        receiver=f"http://{LOOPBACK}:{free_port()}",
+        data_dir=None,
+        requires_auth=False,
+        pools=(),
+        database_supervisor=None,
+    )
+    Demo(stack, settings.read({}), Streams(output, io.StringIO()), threading.Event()).run()
+    assert json.loads(output.getvalue())["demonstration"] is None
+    with api(service) as client:
+        assert client.get("/v1/endpoints").json()["data"] == []
+        assert client.post("/v1/endpoints", json={"url": f"{stack.receiver}/verify/demo"}).status_code == 201
 
 
 @pytest.mark.parametrize("starts", [1, pytest.param(2, marks=pytest.mark.slow)])

@@ -6,6 +6,7 @@ The demo is an ordinary API client that uses `RELAY_API_KEY`. If it fails, the e
 from __future__ import annotations
 
 import json
+import os
 import threading
 import time
 from collections.abc import Iterator
@@ -20,10 +21,11 @@ from relay.cli.output.receipts import headline, is_settled, timeline_lines
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show
 from relay.command_errors import CommandFailed
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.settings import Settings
 
 if TYPE_CHECKING:
-    from relay.api_responses import EndpointCreated, EndpointShown, EventAccepted, ReceiptDetail, SecretRotated
+    from relay.api_responses import EndpointShown, EventAccepted, ReceiptDetail, SecretRotated
 
 NAME = "demo"
 EVENT_TYPE = "demo.hello"
@@ -65,16 +67,19 @@ class Demo:
         endpoints: Iterator[EndpointShown] = relay.pages("/v1/endpoints")
         existing = next((endpoint for endpoint in endpoints if endpoint["name"] == NAME), None)
         if existing is None:
+            secret = new_secret(os.urandom(SECRET_ENTROPY_BYTES)).expose()
+            self._share_secret(secret)  # Do this first, because the user may already be posting events.
             # It gets every event, so it needs the rate of the README's load test.
-            body = {"url": url, "name": NAME, "rate_per_second": 5_000, "burst": 5_000}
-            created: EndpointCreated = relay.call("POST", "/v1/endpoints", body=body)
-            secret = created["secret"]
+            body = {"url": url, "name": NAME, "secret": secret, "rate_per_second": 5_000, "burst": 5_000}
+            relay.call("POST", "/v1/endpoints", body=body)
         else:
             path = f"/v1/endpoints/{existing['id']}"
             relay.call("PATCH", path, body={"url": url})
             relay.call("POST", f"{path}/resume")
             rotated: SecretRotated = relay.call("POST", f"{path}/rotate-secret")
-            secret = rotated["secret"]
+            self._share_secret(rotated["secret"])
+
+    def _share_secret(self, secret: str) -> None:
         try:
             with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
                 http.post(f"{self._stack.receiver}/secret/{NAME}", content=secret.encode()).raise_for_status()
