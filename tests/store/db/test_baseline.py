@@ -35,6 +35,9 @@ from unnest(array['journal', 'delivery_attempts']) parent
 join pg_indexes i on i.tablename = parent || to_char(now() at time zone 'UTC' + interval '1 day', '_YYYYMMDD')
 group by parent order by parent"""
 
+HAS_FENCE = "select 1 where to_regclass('upgrade_fence') is not null"
+READ_FENCE = "select oldest_schema from upgrade_fence"
+
 
 def query(dsn, sql):
     with closing(psycopg.connect(dsn, autocommit=True)) as connection:
@@ -141,12 +144,15 @@ def test_planted_differences_are_found(new_dsn, migrated):
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 def test_new_database_equals_each_upgraded_release(release, new_objects, new_dsn, blank_dsn):
     query(blank_dsn, (release / "database/dump.sql").read_bytes())
+    recorded_fence = query(blank_dsn, READ_FENCE) if query(blank_dsn, HAS_FENCE) else []
     run_migrate(blank_dsn)
 
     assert differences(new_objects, dump_objects(blank_dsn, "--no-privileges")) == {}
     new, upgraded = seed_rows(new_dsn), seed_rows(blank_dsn)
-    for table in ("schema_migrations", "schema_functions", "upgrade_fence"):
+    for table in ("schema_migrations", "schema_functions"):
         assert new.pop(table) == upgraded[table]
+    # A recording that uses a gated feature has already raised the fence.
+    assert query(blank_dsn, READ_FENCE) == max(query(new_dsn, READ_FENCE), recorded_fence)
     # Use has changed the other seed rows, and has added tenants and sources.
     for table in ("tenants", "sources"):
         select = f"select id, name from {table}"  # noqa: S608 - constants
