@@ -59,6 +59,8 @@ class Loss:
         self.receiver = vendor.receiver
         self.store = store
         self.config = example_config(store, secrets.token_hex())
+        # An upgrade of Debian removes the running Relay's Python, so a backup may already have failed.
+        self.earlier_notices = len(self.receiver.accepted_at("/notices"))
 
     def turn_on_copies(self, server):
         server.append(CONFIG, self.config)
@@ -125,7 +127,8 @@ class Loss:
 
     def meet_a_failed_copy(self, server):
         def has_notice():
-            return any(b'"backup_failing"' in request.body for request in self.receiver.accepted_at("/notices"))
+            notices = self.receiver.accepted_at("/notices")[self.earlier_notices :]
+            return any(b'"backup_failing"' in request.body for request in notices)
 
         assert not has_notice()
         with wrong_password(server):
