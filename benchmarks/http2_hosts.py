@@ -18,7 +18,7 @@ DEBIAN = ROOT / ".tools" / "debian"
 OPEN_FILES = 16_384
 _CONFIG = """
 global
-    nbthread 1
+    nbthread 8  # One thread gets too little of a busy machine, and its handshakes then time out.
     maxconn 4096
     stats socket fd@{stats}
     h1-case-adjust relay-delivery-id Relay-Delivery-Id  # The receiver looks for this spelling.
