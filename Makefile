@@ -228,9 +228,8 @@ fleet: setup  ## Start, stop, kill and freeze processes at random; RELAY_FLEET_S
 	@RELAY_FLEET_ROUNDS=60 RELAY_FLEET_SEED=$${RELAY_FLEET_SEED:-$$(date +%s)} \
 		$(SERIAL_PYTEST) -q -s --timeout 1800 tests/system/faults/test_fleet.py
 
-SEEDS ?= 50
-
 .PHONY: chaos
+chaos: SEEDS ?= 50
 chaos: $(DEV)  ## Check random combinations of features against a model; SEEDS=N runs N seeds, and SEED=N repeats one
 	@RELAY_CHAOS_SEEDS=$(SEEDS) RELAY_CHAOS_SEED=$(SEED) $(PYTEST) $(if $(SEED),-n 0) -v --tb short \
 		tests/system/chaos/test_combinations.py

@@ -1,4 +1,4 @@
-"""The Makefile repairs a virtual environment that lost its Python, and fails if it cannot download a tool."""
+"""The Makefile repairs a broken virtual environment, reports a failed download, and keeps targets' defaults apart."""
 
 import os
 import shutil
@@ -26,9 +26,13 @@ def clone(tmp_path):
     return tmp_path
 
 
+def dry_run(directory, *arguments):
+    command, environment = ["make", "--dry-run", *arguments], {"PATH": os.environ["PATH"]}
+    return subprocess.check_output(command, cwd=directory, env=environment, text=True, timeout=60)
+
+
 def planned_steps(clone):
-    environment = {"PATH": os.environ["PATH"]}
-    plan = subprocess.check_output(["make", "--dry-run", "run"], cwd=clone, env=environment, text=True, timeout=60)
+    plan = dry_run(clone, "run")
     return [step for step in INSTALL_STEPS if step in plan]
 
 
@@ -63,3 +67,11 @@ def test_tool_that_cannot_be_downloaded_fails_its_target(clone):
     assert result.returncode != 0
     assert "apt-get" in result.stderr
     assert not (clone / ".tools/apache").exists()
+
+
+def test_each_target_has_its_own_default_for_seeds():
+    """To the benchmarks, SEEDS is a directory whose databases later runs reuse."""
+    assert "RELAY_CHAOS_SEEDS=50 " in dry_run(ROOT, "chaos")
+    assert "RELAY_CHAOS_SEEDS=3 " in dry_run(ROOT, "chaos", "SEEDS=3")
+    assert "--seeds" not in dry_run(ROOT, "bench")
+    assert "--seeds 'kept'" in dry_run(ROOT, "bench", "SEEDS=kept")
