@@ -96,7 +96,6 @@ async def test_demo_sends_event_and_shows_closed_receipt(running: Installation) 
     assert {each["status"] for each in arrived} == {200}
 
 
-@pytest.mark.slow
 def test_demo_subscribes_only_a_receiver_that_has_the_secret(standalone):
     """Otherwise, an event that the user posts in between would get 401 and become a dead letter."""
     service, output = standalone.up("--dev"), io.StringIO()
