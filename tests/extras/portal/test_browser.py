@@ -105,6 +105,7 @@ async def expect_message(page, **fields):
 
 
 async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, host, receiver):
+    """This uses the keyboard, because a click can miss while the host page resizes and scrolls the frame."""
     portal = Portal.create(relay, frame_ancestors=[host])
     portal.api.call("PUT", "/v1/event-types/invoice.paid", {})
     async with monitored(browser, relay.gateway.url) as monitor:
@@ -116,28 +117,28 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         assert "#" not in frame.url
         assert await frame.evaluate("document.cookie = 'a=b; SameSite=None; Secure', document.cookie") == ""
 
-        await frame.get_by_role("link", name="Add endpoint").click()
+        await frame.get_by_role("link", name="Add endpoint").press("Enter")
         await frame.get_by_label("Endpoint URL").fill(receiver.url("/status/404"))
-        await frame.get_by_role("checkbox", name="invoice.paid").check()
-        await frame.get_by_role("button", name="Add endpoint").click()
+        await frame.get_by_role("checkbox", name="invoice.paid").press("Space")
+        await frame.get_by_role("button", name="Add endpoint").press("Enter")
         await expect(frame.locator(".secret")).to_contain_text("whsec_")
-        await frame.get_by_role("button", name="Send test event").click()
+        await frame.get_by_role("button", name="Send test event").press("Enter")
         await expect(frame.locator("#summary")).to_contain_text("HTTP 404")
         portal.customer.send("invoice.paid")
         await receiver.wait_for_async(2, 120)
 
-        await frame.get_by_role("navigation").get_by_role("link", name="Deliveries").click()
+        await frame.get_by_role("navigation").get_by_role("link", name="Deliveries").press("Enter")
         await frame.get_by_label("Status").select_option("Failed")
-        await frame.get_by_role("button", name="Search").click()
+        await frame.get_by_role("button", name="Search").press("Enter")
         await frame.wait_for_url("**?status=failed")
-        await frame.get_by_role("link", name="invoice.paid").click()
-        await frame.get_by_role("link", name="Edit endpoint").click()
+        await frame.get_by_role("link", name="invoice.paid").press("Enter")
+        await frame.get_by_role("link", name="Edit endpoint").press("Enter")
         await frame.get_by_label("Endpoint URL").fill(receiver.url("/ok"))
-        await frame.get_by_role("button", name="Save changes").click()
-        await frame.get_by_role("link", name="Recover", exact=True).click()
-        await frame.get_by_role("button", name="Recover", exact=True).click()
+        await frame.get_by_role("button", name="Save changes").press("Enter")
+        await frame.get_by_role("link", name="Recover", exact=True).press("Enter")
+        await frame.get_by_role("button", name="Recover", exact=True).press("Enter")
         await expect(frame.locator("#progress .state.good")).to_be_visible()
-        await frame.get_by_role("link", name="View deliveries").click()
+        await frame.get_by_role("link", name="View deliveries").press("Enter")
         await expect(frame.locator("#log .state.good")).to_have_count(2)
         assert {json.loads(body)["type"] for body in receiver.bodies("/ok")} == {"relay.test", "invoice.paid"}
 
