@@ -105,7 +105,7 @@ async def expect_message(page, **fields):
 
 
 async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, host, receiver):
-    """This uses the keyboard, because a click can miss while the host page resizes and scrolls the frame."""
+    """The host page resizes the frame at any time. Unlike a click, a key press does not depend on the layout."""
     portal = Portal.create(relay, frame_ancestors=[host])
     portal.api.call("PUT", "/v1/event-types/invoice.paid", {})
     async with monitored(browser, relay.gateway.url) as monitor:
