@@ -50,6 +50,13 @@ async def erase_first(harness):
     assert (await harness.send("DELETE", f"/v1/receipts/{receipt}/payload")).status < 300
 
 
+async def end_waiting_sessions(connection):
+    await connection.execute("select pg_stat_clear_snapshot()")
+    return await connection.fetch(
+        "select pg_terminate_backend(pid) from pg_stat_activity where pg_backend_pid() = any (pg_blocking_pids(pid))"
+    )
+
+
 @pytest.mark.parametrize("corrected", ["body:id", "header:x-github-delivery", None])
 async def test_a_retry_delivers_each_once_and_only_after_id_from_has_changed(harness, source, corrected):
     await send_updates(harness, source, 1, 2, 1, 3, 2)
@@ -99,6 +106,19 @@ async def test_copies_that_arrive_together_are_all_recovered(harness, source):
     await patch(harness, source, id_from="body:id")
     assert await retry(harness, source) == {"accepted": 4}
     assert sorted(await accepted(harness)) == [*range(5)]
+
+
+async def test_one_that_cannot_be_stored_gets_503_and_its_retry_is_kept(harness, source):
+    await send_updates(harness, source, 1)
+    async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
+        await connection.execute("lock table secrets in share mode")
+        tasks.create_task(send_updates(harness, source, 2, status=503))
+        await eventually(lambda: end_waiting_sessions(connection), DEADLINE, "the write loses its connection")
+    assert await causes(harness) == []
+    await eventually(lambda: sql(harness, "select losses from sources where provider = 'github'"), DEADLINE, "a loss")
+    await send_updates(harness, source, 2)
+    await patch(harness, source, id_from="body:id")
+    assert await retry(harness, source) == {"accepted": 1}
 
 
 async def test_a_request_that_revives_another_is_kept(harness, source):

@@ -5,12 +5,15 @@ from dataclasses import replace
 from types import SimpleNamespace
 from uuid import uuid4
 
+import pytest
+
 from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.outcomes import Rejection
-from relay.domain.vendors.rejections import MAX_COUNT, KeptRequest, Usage
+from relay.domain.vendors.rejections import MAX_COUNT, DifferingDuplicate, KeptRequest, Usage
 from relay.domain.vendors.repeats import stored_fingerprint
 from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
-from relay.store.db.errors import StoreUnavailable
+from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.web.problems import ProblemError
 from tests.store.timeouts import DEADLINE
 from tests.support.runtime import real_runtime
 
@@ -30,6 +33,11 @@ class Keeper:
     async def keep(self, source_id, body=b""):
         source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)
         await self.keeper.keep(source, Rejection.SIGNATURE_MISMATCH, request, self.runtime.now(), len(body))
+
+    async def keep_duplicate(self, source_id, body=b""):
+        source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)
+        duplicate = DifferingDuplicate(uuid4(), "body:ticket")
+        await self.keeper.keep(source, Rejection.DUPLICATE_DIFFERS, request, self.runtime.now(), len(body), duplicate)
 
 
 async def test_a_full_source_costs_one_query_per_interval():
@@ -93,3 +101,42 @@ async def test_a_failed_write_is_counted():
     keeper, source = Keeper(fail), uuid4()
     await keeper.keep(source)
     assert keeper.not_kept == [source]
+
+
+@pytest.mark.parametrize("error", [StoreUnavailable, KeysRetired, RuntimeError])
+async def test_a_duplicate_whose_write_fails_is_an_error(error):
+    async def fail(*_):
+        raise error
+
+    with pytest.raises(ProblemError) as raised:
+        await Keeper(fail).keep_duplicate(uuid4())
+    assert raised.value.problem.kind.status == 503
+
+
+async def test_each_duplicate_of_a_flood_is_stored_or_an_error():
+    written, source = [], uuid4()
+
+    async def write(_tenant, _source_id, batch):
+        written.extend(batch)
+        return {each.id for each in batch}, Usage()
+
+    keeper = Keeper(write)
+    flood = [keeper.keep_duplicate(source, MEBIBYTE) for _ in range(100)]
+    outcomes = await asyncio.gather(*flood, return_exceptions=True)
+    assert outcomes.count(None) == len(written)
+    assert {type(outcome) for outcome in outcomes if outcome} == {ProblemError}
+
+
+async def test_a_duplicate_waits_for_its_write_longer_than_a_rejection():
+    source, may_write = uuid4(), asyncio.Event()
+
+    async def write(_tenant, _source_id, batch):
+        await may_write.wait()
+        return {each.id for each in batch}, Usage()
+
+    keeper = Keeper(write)
+    duplicate = asyncio.create_task(keeper.keep_duplicate(source))
+    await asyncio.create_task(keeper.keep(source))
+    assert not duplicate.done()
+    may_write.set()
+    await duplicate

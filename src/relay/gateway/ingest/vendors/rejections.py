@@ -5,6 +5,9 @@ after another. The requests that wait for it share a bounded buffer.
 
 Each source can store only a limited number and size of rejections. Once it is full, new requests are only counted. One
 of them is still tried each second, in case the source is no longer full.
+
+A differing duplicate gets 200, so its vendor will not send it again. Its response therefore waits for the write, and is
+an error if Relay fails to make it.
 """
 
 from __future__ import annotations
@@ -29,10 +32,12 @@ from relay.domain.vendors.rejections import DifferingDuplicate, KeptRequest, New
 from relay.domain.vendors.repeats import max_repeats, stored_fingerprint
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.vendors.responses import DUPLICATE_NOT_KEPT
 from relay.store.db.errors import KeysRetired, StoreUnavailable
 from relay.store.journal import payload_memory
 from relay.store.replication.barrier import cancel_and_wait
 from relay.store.sources.rejections import RejectionStore
+from relay.web.problems import ProblemError
 
 MAX_WAITING_BYTES = 32 * 1024 * 1024
 _OVERHEAD_BYTES = 8 * 1024
@@ -45,7 +50,7 @@ BATCH = 50
 RECHECK_SECONDS = 1.0
 
 RESPONSE_SECONDS = 2.0
-"""How long a response waits for the write. Slack gives up after three seconds."""
+"""How long a rejection's response waits for the write. Slack gives up after three seconds."""
 
 logger = logging.getLogger(__name__)
 
@@ -57,6 +62,7 @@ class _Waiting:
     rejection: NewRejection
     cost: int
     is_done: asyncio.Event = field(default_factory=asyncio.Event)
+    has_failed: bool = False  # Whether the write failed. A write to a full source succeeds, and stores nothing.
 
 
 class _FullSource(NamedTuple):
@@ -95,14 +101,20 @@ class RejectionKeeper:
         limit: int,
         duplicate: DifferingDuplicate | None = None,
     ) -> None:
-        """Store the request, or count it as not kept. `limit` is the source's maximum payload size in bytes."""
+        """Store the request, or count it as not kept. `limit` is the source's maximum payload size in bytes.
+
+        Raise `ProblemError` if Relay fails to store a `duplicate` for which the source may have space.
+        """
         assert source.options is not None, "only a supported source verifies requests"
         cost = request.size + _OVERHEAD_BYTES
         digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
         has_memory = fair_share.fits(
             cost, held=self._waiting_bytes[source.id], total=self._total_waiting_bytes, limit=MAX_WAITING_BYTES
         )
-        if not (has_memory and self._may_fit(source.id, cause, request, digest)):
+        may_fit = self._may_fit(source.id, cause, request, digest)
+        if duplicate and may_fit and not has_memory:
+            raise ProblemError(DUPLICATE_NOT_KEPT)
+        if not (has_memory and may_fit):
             self._count_not_kept(source.id, cause, at)
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
@@ -117,10 +129,12 @@ class RejectionKeeper:
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="keeping rejections")
         try:
-            async with asyncio.timeout(RESPONSE_SECONDS):
+            async with asyncio.timeout(None if duplicate else RESPONSE_SECONDS):
                 await waiting.is_done.wait()
         except TimeoutError:
             return  # The write continues.
+        if duplicate and waiting.has_failed:
+            raise ProblemError(DUPLICATE_NOT_KEPT)
 
     async def finish(self, timeout: float) -> None:
         """Write the waiting rejections within `timeout` seconds, and stop."""
@@ -157,10 +171,12 @@ class RejectionKeeper:
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
         """Store a batch, count the rejections that were not stored, and wake the requests that wait for it."""
         kept: set[UUID] = set()
+        has_failed = True
         try:
             # A large body must first reserve its share of the process's memory for payloads.
             async with payload_memory.turn(tenant, max(waiting.cost for waiting in batch)):
                 kept, usage = await self._store.keep(tenant, source_id, [waiting.rejection for waiting in batch])
+            has_failed = False
             self._remember(source_id, usage, is_full=len(kept) != len(batch))
         except Exception as error:
             bug = None if isinstance(error, StoreUnavailable | KeysRetired) else error
@@ -172,6 +188,7 @@ class RejectionKeeper:
                     self._count_not_kept(source_id, waiting.rejection.cause, waiting.rejection.received_at)
                 self._waiting_bytes[source_id] -= waiting.cost
                 self._total_waiting_bytes -= waiting.cost
+                waiting.has_failed = has_failed
                 waiting.is_done.set()
             if not self._waiting_bytes[source_id]:
                 del self._waiting_bytes[source_id]
