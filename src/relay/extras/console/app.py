@@ -14,6 +14,7 @@ from starlette.types import ASGIApp
 
 from relay.extras.console.deps import ConsoleDeps
 from relay.extras.console.feeds import Feeds
+from relay.extras.console.forms import FORM_BYTES
 from relay.extras.console.pages.customers import routes as customers
 from relay.extras.console.pages.dead_letters import bulk
 from relay.extras.console.pages.dead_letters import routes as dead_letters
@@ -35,7 +36,7 @@ from relay.extras.console.pages.start import routes as start
 from relay.extras.console.pages.vendors import routes as vendors
 from relay.extras.console.pages.vendors import testing
 from relay.extras.console.rendering import ASSETS
-from relay.extras.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, error_page, page_endpoint
+from relay.extras.console.requests import ERROR_HANDLERS, PageVisit, error_page, page_endpoint
 from relay.extras.console.security_headers import SecurityHeadersMiddleware
 from relay.web.bodies import BodyReader
 from relay.web.middleware import ErrorMiddleware

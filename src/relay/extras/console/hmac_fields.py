@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
-from relay.extras.console.requests import Form
+from relay.extras.console.forms import Form
 
 _NAMES = tuple(field.name for field in ENDPOINT_HMAC_FIELDS)
 ENDPOINT_FIELDS = tuple(f"hmac_{name}" for name in _NAMES)

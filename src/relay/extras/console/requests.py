@@ -14,7 +14,7 @@ import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
-from urllib.parse import parse_qs, parse_qsl, urlencode
+from urllib.parse import parse_qsl, urlencode
 from uuid import UUID
 
 from starlette.requests import Request
@@ -27,6 +27,7 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.extras.console.deps import ConsoleDeps
 from relay.extras.console.feeds import MEDIA_TYPE, Feeds, Poll, ServerSentEvent, ended_stream
 from relay.extras.console.flash_messages import FLASH_PARAMETER, flash_message, with_flash
+from relay.extras.console.forms import Form, read_form
 from relay.extras.console.links import TENANT, keep_tenant, tenant_url
 from relay.extras.console.lists import FROM
 from relay.extras.console.rendering import render
@@ -48,10 +49,9 @@ from relay.store.auth.signed_requests import SignedRequest
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope, tenant_gone
-from relay.web.bodies import BodyReader, Disconnected, RequestBody
-from relay.web.middleware import ErrorMiddleware
+from relay.web.bodies import Disconnected
 from relay.web.outages import outage_problem
-from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.queries import check_query_names
 
 T = TypeVar("T")
@@ -64,10 +64,6 @@ SIGN_IN = "/console/sign-in"
 SCOPE = "scope"
 """The query parameter that limits a list to the organization's own items. It is unrelated to a key's `Scope`."""
 
-FORM_BYTES = 256 * 1024
-"""Maximum size of a submitted form. It is large because a form may contain a JSON Schema."""
-
-_MAX_FIELDS = 200
 _CLAIM_BYTES = 32
 _FORM_SOURCE = "console"
 """The source name used to store one-time form tokens in the replay protection table for signed requests.
@@ -87,38 +83,6 @@ _ALREADY_SUBMITTED = (
 
 class DuplicateSubmission(Exception):
     """A one-time form was submitted again."""
-
-
-class Form:
-    """A submitted form. Missing fields read as empty strings."""
-
-    def __init__(self, fields: Mapping[str, list[str]]) -> None:
-        self._fields = fields
-
-    def text(self, name: str) -> str:
-        """Return a field's value without surrounding whitespace."""
-        return self._fields.get(name, [""])[0].strip()
-
-    def raw(self, name: str) -> str:
-        return self._fields.get(name, [""])[0]
-
-    def many(self, name: str) -> list[str]:
-        return list(self._fields.get(name, []))
-
-    def filled(self, *names: str) -> dict[str, str]:
-        """Return the values of the named fields, omitting empty values."""
-        return {name: self.text(name) for name in names if self.text(name)}
-
-    def has(self, name: str) -> bool:
-        """Return whether a checkbox was selected or a button was pressed."""
-        return name in self._fields
-
-    def as_dict(self) -> dict[str, str]:
-        """Return each field's text. A group of checkboxes gives its selected values, separated by spaces."""
-        return {name: " ".join(values) for name, values in self._fields.items()}
-
-    def with_values(self, values: Mapping[str, str]) -> Form:
-        return Form({**self._fields, **{name: [text] for name, text in values.items()}})
 
 
 @dataclass(frozen=True, slots=True)
@@ -451,20 +415,6 @@ def _redirect(request: Request, url: str) -> Response:
         # Browsers would log a 401 as an error.
         return Response(headers={"hx-redirect": url})
     return RedirectResponse(url, 303)
-
-
-async def read_form(request: Request) -> Form:
-    """Parse the body as a form. Raise `ProblemError` if it is invalid."""
-    if request.headers.get("content-type", "").partition(";")[0] != "application/x-www-form-urlencoded":
-        raise reject(ErrorCode.CONTENT_TYPE, "Send the form as application/x-www-form-urlencoded.")
-    request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
-    bodies: BodyReader = request.app.state.bodies
-    body = await bodies.read(request_body)
-    try:
-        fields = parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS, errors="strict")
-    except ValueError:
-        raise reject(ErrorCode.MALFORMED, "The form could not be parsed.") from None
-    return Form(fields)
 
 
 def error_page(request: Request, visit: PageVisit | None, status: int, title: str, detail: str) -> Response:

@@ -10,7 +10,7 @@ import msgspec
 
 from relay.domain.delivery.oauth2 import PUBLIC_PARAMS
 from relay.domain.egress.masking import MASK
-from relay.extras.console.requests import Form
+from relay.extras.console.forms import Form
 
 _TLS = ("ca", "client_certificate", "client_key")
 _OAUTH2 = ("token_url", "client_id", "client_secret", "scopes", "params")

@@ -17,8 +17,8 @@ from relay.domain.egress.masking import MASK, mask_endpoint_url, mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option
 from relay.extras.console import hmac_fields
+from relay.extras.console.forms import Form
 from relay.extras.console.pages.endpoints import advanced_fields, settings
-from relay.extras.console.requests import Form
 from relay.extras.ui import credential_fields
 from relay.extras.ui.stale_forms import SEEN, SHOWN
 from relay.extras.ui.transformations import CHAT_SCRIPTS

@@ -21,6 +21,7 @@ from relay.domain.events.operational import NOTICE_TYPE
 from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.extras.console.catalog import all_sources, event_type_choices, find_source
+from relay.extras.console.forms import Form
 from relay.extras.console.impact import ImpactView, impact_to_confirm, saved_page
 from relay.extras.console.pages.endpoints import settings
 from relay.extras.console.pages.endpoints.actions import (
@@ -46,7 +47,7 @@ from relay.extras.console.pages.endpoints.fields import (
 )
 from relay.extras.console.pages.endpoints.impact import SUBSCRIPTION_FIELDS, preview_subscription
 from relay.extras.console.pages.endpoints.view import PATH, endpoint_url
-from relay.extras.console.requests import Form, PageVisit, page_endpoint
+from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import has_vendors_secret
 from relay.extras.ui.stale_forms import SEEN, STALE_FORM, find_stale, with_shown

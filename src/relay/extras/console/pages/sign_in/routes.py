@@ -18,10 +18,11 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.extras.console.deps import ConsoleDeps
 from relay.extras.console.flash_messages import with_flash
+from relay.extras.console.forms import read_form
 from relay.extras.console.oidc import IdentityProvider, Login, LoginFailed, explain_callback_error
 from relay.extras.console.pages.sign_in.login_cookies import LOGIN_SECONDS, OIDC, delete_login, read_login, save_login
 from relay.extras.console.rendering import render
-from relay.extras.console.requests import SIGN_IN, PageVisit, catch_bugs, layout_context, page_endpoint, read_form
+from relay.extras.console.requests import SIGN_IN, PageVisit, catch_bugs, layout_context, page_endpoint
 from relay.extras.console.sessions import (
     check_csrf,
     delete_session_cookie,

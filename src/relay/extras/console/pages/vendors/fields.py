@@ -8,8 +8,8 @@ from relay.domain.vendors.options import HMAC_NAMES
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.setup import Document
 from relay.extras.console import hmac_fields
+from relay.extras.console.forms import Form
 from relay.extras.console.pages.endpoints.settings import input_text
-from relay.extras.console.requests import Form
 from relay.extras.ui.stale_forms import SHOWN
 from relay.extras.ui.wording import duration
 from relay.services.parsing import invalid_field
