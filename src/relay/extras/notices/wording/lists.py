@@ -21,19 +21,16 @@ from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
 from relay.domain.notices.changes import EXPIRY_WARNING_TIME, MEMORY_TIME, Item
-from relay.domain.notices.handlers import lost_types
 from relay.domain.notices.notice import Kind, Notice
-from relay.domain.notices.sources import quiet_since, rejected_in_a_row, sends_unsigned
 from relay.domain.notices.subjects import Affected, WatchedEndpoint, WatchedSource
 from relay.domain.notices.summary import failure_of
-from relay.domain.plurals import count_of
-from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.rejections import SCANNER_CAUSES
+from relay.extras.notices.wording.entries import Entry, describe_past
 from relay.extras.notices.wording.others import describe_expiry
 from relay.extras.notices.wording.reader import Reader, count, minute, since_option
+from relay.extras.notices.wording.sources import describe_dropped, source_entry
 from relay.wording.customers import uid_or, with_uid
 from relay.wording.endpoints import endpoint_label, is_generated_name
-from relay.wording.problems import LOST_HANDLER, describe_backlog_limit, describe_error, second_secret_advice
+from relay.wording.problems import LOST_HANDLER, describe_backlog_limit, describe_error
 from relay.wording.signals import format_seconds
 
 MAX_LISTED = 20
@@ -135,8 +132,6 @@ _WORDING = {
         "settings/sources",
     ),
 }
-_SAMPLING_TIME = timedelta(seconds=5)
-"""Gateways record a type's latest event once a second, so the first missed one can be a little older."""
 
 _NOT_ALLOWED = "The sender's settings block this URL, so nothing is sent. The delivery's last error has the reason."
 _ALLOW_HOST = (
@@ -164,20 +159,6 @@ _UNNOTIFIED = (
     "You get no reminder. `relay endpoints list --tenant '*'` shows every endpoint's state."
 )
 _FAILURES = (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED)
-
-
-class _Entry(NamedTuple):
-    """One endpoint or source in a notice.
-
-    `advice`, if set, replaces the advice for the kind of notice. `uid` selects the entry's customer in commands.
-    """
-
-    name: str
-    facts: Sequence[str]
-    command: str | None
-    url: str | None
-    advice: str = ""
-    uid: str | None = None
 
 
 def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Affected]) -> Notice:
@@ -229,7 +210,7 @@ def _sum_up_losses(reader: Reader, items: Sequence[Item]) -> Iterator[str]:
             names.append(source.name if source.customer is None else uid_or(source.customer, source.customer_uid))
             counts.append(problem.dropped)
     if counts:
-        yield f"For {reader.names(names, by_customer=True)}: {_describe_dropped(reduce(RequestCount.plus, counts))}"
+        yield f"For {reader.names(names, by_customer=True)}: {describe_dropped(reduce(RequestCount.plus, counts))}"
         yield "Check each source's last rejection."
 
 
@@ -249,7 +230,7 @@ def _fit(blocks: Sequence[str]) -> list[str]:
     return kept
 
 
-def _block(reader: Reader, item: Item, entry: _Entry) -> str:
+def _block(reader: Reader, item: Item, entry: Entry) -> str:
     """Format an entry as a paragraph, followed by its command."""
     facts = list(entry.facts)
     # A problem that keeps returning must stay away for `settle_time` before it counts as ended.
@@ -262,10 +243,10 @@ def _block(reader: Reader, item: Item, entry: _Entry) -> str:
     return with_uid(block, _tenant_of(item), entry.uid)
 
 
-def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> _Entry:
+def _entry(reader: Reader, item: Item, affected: Mapping[UUID, Affected]) -> Entry:
     subject = item.finding.subject
     if isinstance(subject, WatchedSource):
-        entry = _source_entry(reader, item, subject)
+        entry = source_entry(reader, item, subject)
     else:
         assert isinstance(subject, WatchedEndpoint), "only these are listed"
         entry = _endpoint_entry(reader, item, subject, affected[subject.id])
@@ -288,7 +269,7 @@ def _endpoint_name(reader: Reader, endpoint: WatchedEndpoint) -> str:
     return first + "".join(f" ({name})" for name in rest)  # For example, "Billing (billing-prod)".
 
 
-def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> _Entry:
+def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affected: Affected) -> Entry:
     """Build an endpoint's entry, with the command, link and advice that suit its kind of problem."""
     kind, since, reference = item.kind, item.report.since, ids.write(ids.ENDPOINT, endpoint.id)
     facts = [*_endpoint_facts(reader, item, endpoint), _describe_counts(affected), *_outlook(item, endpoint, affected)]
@@ -320,7 +301,7 @@ def _endpoint_entry(reader: Reader, item: Item, endpoint: WatchedEndpoint, affec
             advice = "Ask the customer to fix its receiver, and to resend the failed event."
     if endpoint.blocked_since and kind in (Kind.ENDPOINT_FAILING, Kind.DEAD_LETTERS) and not reader.is_customer:
         advice = advice or _UNBLOCK
-    return _Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
+    return Entry(_endpoint_name(reader, endpoint), facts, command, url, advice)
 
 
 def _recovery_advice(reader: Reader, kind: Kind, endpoint: WatchedEndpoint) -> str:
@@ -360,7 +341,7 @@ def _endpoint_facts(reader: Reader, item: Item, endpoint: WatchedEndpoint) -> It
     if item.kind is Kind.EVENTS_LOST:
         yield describe_expiry(item)
     elif problem is None:
-        yield from _describe_past(item)
+        yield from describe_past(item)
     elif item.kind in _FAILURES:
         yield f"Failing since {minute(problem.since)}."
         if endpoint.last_error is not None:
@@ -418,12 +399,6 @@ def _describe_retries(until: datetime, expires_at: datetime | None, *, now: date
     return "Still retrying, but the oldest event's next attempt may be its last."
 
 
-def _describe_past(item: Item) -> Iterator[str]:
-    """Say how long an ended problem lasted, if both times are known."""
-    if item.report.since is not None and item.report.over_since is not None:
-        yield f"The problem lasted from {minute(item.report.since)} to {minute(item.report.over_since)}."
-
-
 def _describe_counts(affected: Affected) -> str:
     counts = []
     if affected.waiting:
@@ -433,99 +408,3 @@ def _describe_counts(affected: Affected) -> str:
     if counts:
         return f"It has {' and '.join(counts)}."
     return "It skips new events." if affected.skipped_expire_at else "It has no undelivered events."
-
-
-def _source_entry(reader: Reader, item: Item, source: WatchedSource) -> _Entry:
-    problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
-    facts = [] if problem else list(_describe_past(item))
-    command, advice = None, ""
-    if problem and problem.dropped:
-        facts.append(_describe_dropped(problem.dropped))
-        advice = _loss_advice(source)
-        if source.provider == "github":
-            command = f"sources catch-up {reference} --repo OWNER/REPO --token-file FILE"
-    # Unrouted events and rejected requests can both expire. `end`, the kind of the closing notice, tells them apart.
-    elif item.kind is Kind.EVENTS_LOST and item.finding.end is Kind.UNROUTED_EVENTS_CLEARED:
-        facts.append("Events that reached no handler expired before anyone resent them.")
-        advice = "Relay no longer has those events. Resend them from the vendor, if it still has them."
-    elif item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
-        facts += _rejection_facts(item, source)
-        advice = _rejection_advice(reader, item, source)
-        if _can_retry(source):
-            command = f"sources rejections {reference} --retry"
-    elif item.kind in (Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED):
-        since = item.report.since or item.report.sent_at
-        command = f"events resend --status missing {since_option(since - _SAMPLING_TIME)} --endpoint HANDLER"
-        if problem is not None:
-            types = reader.names(list(lost_types(source.routing)), by_customer=source.customer is not None)
-            facts.append(f"No endpoint has received these types since {minute(since)}: {types}.")
-    elif problem is not None:  # The source has gone silent.
-        limit = format_seconds(source.expect_every_seconds or 0)
-        facts.append(f"It has had no event since {minute(problem.since)}, and expects one every {limit}.")
-        command = f"sources show {reference}"
-    name = reader.name(source.name, by_customer=source.customer is not None)
-    return _Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)
-
-
-def _describe_dropped(dropped: RequestCount) -> str:
-    end = dropped.until + timedelta(minutes=1)  # `minute` rounds down.
-    requests = count_of(dropped.count, "request")
-    return f"Relay could not store at least {requests} between {minute(dropped.since)} and {minute(end)}."
-
-
-def _loss_advice(source: WatchedSource) -> str:
-    provider = PROVIDERS.get(source.provider or "")
-    if provider is None:  # A later release added it.
-        return "Resend the events from the vendor."
-    retries = "does not retry" if provider.never_retries else "retries only if you have turned that on"
-    return f"{provider.title} {retries}. {provider.recovery_help}"
-
-
-def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
-    report = item.report
-    kept = source.mismatches  # The stored requests whose signatures did not match the secret.
-    streak = rejected_in_a_row(source, report.sent_at)  # The requests rejected since the last accepted one.
-    # If the source has accepted events before, its latest rejection may come from an internet scanner, not the vendor.
-    may_be_scanner = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
-    if item.finding.problem is None:
-        accepted_nothing_since = report.since is not None and quiet_since(source) <= report.since
-        if accepted_nothing_since:
-            yield "It has accepted no request since, so the cause may remain."
-    elif kept is not None:
-        yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."
-        yield f"The first expires at {minute(kept.expires_at)}."
-        if source.rejection and not may_be_scanner:
-            yield source.rejection  # This text explains the latest rejection.
-        else:
-            yield "Their signatures did not match its secret."
-        if source.accepted_at is not None:
-            yield second_secret_advice(source.provider)
-    elif streak is not None:
-        yield f"It has rejected {count(streak.count, 'request')} since {minute(streak.since)}."
-        # `source.signed` counts only requests that no scanner would send, so a scanner's rejection does not explain it.
-        is_latest_unrelated = may_be_scanner and streak is source.signed
-        if source.rejection and not is_latest_unrelated:
-            yield source.rejection
-    if report.lost:
-        yield f"At least {count(report.lost, 'rejected request')} cannot be retried."
-
-
-def _can_retry(source: WatchedSource) -> bool:
-    """Return whether the source has stored rejected requests that a retry could accept."""
-    return source.mismatches is not None or (source.has_kept_requests and not sends_unsigned(source))
-
-
-def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:
-    is_open = item.finding.problem is not None
-    if item.kind is Kind.EVENTS_LOST:
-        return "Relay no longer has those requests. Unless the vendor has redelivered their events, resend them there."
-    if _can_retry(source):
-        when = "Once the cause is fixed, retry them" if is_open else "Retry them"
-        advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
-    elif sends_unsigned(source):
-        advice = "Set the secret at the vendor, and then redeliver the events from there."
-    else:
-        advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
-    if is_open and not reader.is_customer:
-        return f"You can change a source's secret and options on its page. {advice}"
-    return advice

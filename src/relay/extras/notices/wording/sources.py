@@ -1,0 +1,120 @@
+"""Write a source's entry in a notice: its facts, its advice and its command. See `lists`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import timedelta
+
+from relay.domain import ids
+from relay.domain.auth.vendor_sources import RequestCount
+from relay.domain.notices.changes import Item
+from relay.domain.notices.handlers import lost_types
+from relay.domain.notices.notice import Kind
+from relay.domain.notices.sources import quiet_since, rejected_in_a_row, sends_unsigned
+from relay.domain.notices.subjects import WatchedSource
+from relay.domain.plurals import count_of
+from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.rejections import SCANNER_CAUSES
+from relay.extras.notices.wording.entries import Entry, describe_past
+from relay.extras.notices.wording.reader import Reader, count, minute, since_option
+from relay.wording.problems import second_secret_advice
+from relay.wording.signals import format_seconds
+
+_SAMPLING_TIME = timedelta(seconds=5)
+"""Gateways record a type's latest event once a second, so the first missed one can be a little older."""
+
+
+def source_entry(reader: Reader, item: Item, source: WatchedSource) -> Entry:
+    problem, reference = item.finding.problem, ids.write(ids.SOURCE, source.id)
+    facts = [] if problem else list(describe_past(item))
+    command, advice = None, ""
+    if problem and problem.dropped:
+        facts.append(describe_dropped(problem.dropped))
+        advice = _loss_advice(source)
+        if source.provider == "github":
+            command = f"sources catch-up {reference} --repo OWNER/REPO --token-file FILE"
+    # Unrouted events and rejected requests can both expire. `end`, the kind of the closing notice, tells them apart.
+    elif item.kind is Kind.EVENTS_LOST and item.finding.end is Kind.UNROUTED_EVENTS_CLEARED:
+        facts.append("Events that reached no handler expired before anyone resent them.")
+        advice = "Relay no longer has those events. Resend them from the vendor, if it still has them."
+    elif item.kind in (Kind.SOURCE_REJECTING, Kind.SOURCE_ACCEPTING, Kind.EVENTS_LOST):
+        facts += _rejection_facts(item, source)
+        advice = _rejection_advice(reader, item, source)
+        if _can_retry(source):
+            command = f"sources rejections {reference} --retry"
+    elif item.kind in (Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED):
+        since = item.report.since or item.report.sent_at
+        command = f"events resend --status missing {since_option(since - _SAMPLING_TIME)} --endpoint HANDLER"
+        if problem is not None:
+            types = reader.names(list(lost_types(source.routing)), by_customer=source.customer is not None)
+            facts.append(f"No endpoint has received these types since {minute(since)}: {types}.")
+    elif problem is not None:  # The source has gone silent.
+        limit = format_seconds(source.expect_every_seconds or 0)
+        facts.append(f"It has had no event since {minute(problem.since)}, and expects one every {limit}.")
+        command = f"sources show {reference}"
+    name = reader.name(source.name, by_customer=source.customer is not None)
+    return Entry(name, facts, command, reader.link(f"settings/sources/{reference}", source.tenant), advice)
+
+
+def describe_dropped(dropped: RequestCount) -> str:
+    end = dropped.until + timedelta(minutes=1)  # `minute` rounds down.
+    requests = count_of(dropped.count, "request")
+    return f"Relay could not store at least {requests} between {minute(dropped.since)} and {minute(end)}."
+
+
+def _loss_advice(source: WatchedSource) -> str:
+    provider = PROVIDERS.get(source.provider or "")
+    if provider is None:  # A later release added it.
+        return "Resend the events from the vendor."
+    retries = "does not retry" if provider.never_retries else "retries only if you have turned that on"
+    return f"{provider.title} {retries}. {provider.recovery_help}"
+
+
+def _rejection_facts(item: Item, source: WatchedSource) -> Iterator[str]:
+    report = item.report
+    kept = source.mismatches  # The stored requests whose signatures did not match the secret.
+    streak = rejected_in_a_row(source, report.sent_at)  # The requests rejected since the last accepted one.
+    # If the source has accepted events before, its latest rejection may come from an internet scanner, not the vendor.
+    may_be_scanner = source.accepted_at is not None and source.rejection_cause in SCANNER_CAUSES
+    if item.finding.problem is None:
+        accepted_nothing_since = report.since is not None and quiet_since(source) <= report.since
+        if accepted_nothing_since:
+            yield "It has accepted no request since, so the cause may remain."
+    elif kept is not None:
+        yield f"It has kept {count(kept.count, 'unverified request')} since {minute(kept.first_at)}."
+        yield f"The first expires at {minute(kept.expires_at)}."
+        if source.rejection and not may_be_scanner:
+            yield source.rejection  # This text explains the latest rejection.
+        else:
+            yield "Their signatures did not match its secret."
+        if source.accepted_at is not None:
+            yield second_secret_advice(source.provider)
+    elif streak is not None:
+        yield f"It has rejected {count(streak.count, 'request')} since {minute(streak.since)}."
+        # `source.signed` counts only requests that no scanner would send, so a scanner's rejection does not explain it.
+        is_latest_unrelated = may_be_scanner and streak is source.signed
+        if source.rejection and not is_latest_unrelated:
+            yield source.rejection
+    if report.lost:
+        yield f"At least {count(report.lost, 'rejected request')} cannot be retried."
+
+
+def _can_retry(source: WatchedSource) -> bool:
+    """Return whether the source has stored rejected requests that a retry could accept."""
+    return source.mismatches is not None or (source.has_kept_requests and not sends_unsigned(source))
+
+
+def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:
+    is_open = item.finding.problem is not None
+    if item.kind is Kind.EVENTS_LOST:
+        return "Relay no longer has those requests. Unless the vendor has redelivered their events, resend them there."
+    if _can_retry(source):
+        when = "Once the cause is fixed, retry them" if is_open else "Retry them"
+        advice = f"Relay keeps rejected requests for up to a week. {when} to recover their events."
+    elif sends_unsigned(source):
+        advice = "Set the secret at the vendor, and then redeliver the events from there."
+    else:
+        advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
+    if is_open and not reader.is_customer:
+        return f"You can change a source's secret and options on its page. {advice}"
+    return advice
