@@ -141,9 +141,12 @@ CATALOG = (
         # Its own library accepts a timestamp that is 30 minutes old.
         _timestamped("elevenlabs-signature", "v0=", tolerance_seconds=RETRY_TOLERANCE_SECONDS),
         url_help="Paste the URL in the webhook settings at ElevenLabs, and turn on the webhook's retries.",
-        retries="Only if you turn them on",
+        retries="Only `post_call_transcription`, and only if you turn them on",
         has_opt_in_retries=True,
-        recovery_help="Read that period's conversations or transcripts from the ElevenLabs API.",
+        recovery_help=(
+            "Even then, it retries only post_call_transcription events. "
+            "Read that period's conversations or transcripts from the ElevenLabs API."
+        ),
         types=("body:type",),
         has_unique_bodies=True,
     ),

@@ -88,7 +88,10 @@ _DECLARATIONS = (
         checked_against="Source code",
         retries="No. GitLab.com suspends a webhook after 4 failures.",
         never_retries=True,
-        recovery_help="Check that the webhook is still enabled, and resend from its Recent events within two days.",
+        recovery_help=(
+            "Check that the webhook is still enabled, and resend from its Recent events within two days. "
+            "If it was disabled, read that period's changes from GitLab's API."
+        ),
         url_help="In your GitLab project or group, open Settings > Webhooks, edit or add a webhook, and paste the URL.",
         secret_name="signing token or secret token",
         secret_help="Generate a signing token in the webhook's form. Before GitLab 19, choose a secret token there.",
