@@ -17,6 +17,7 @@ from tests.released.database import application, certificates, clock, daily_back
 from tests.released.database.calls import connect, request, send
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.customers import Customers
+from tests.released.database.delivery_counts import DeliveryCounts
 from tests.released.database.destinations import Destinations
 from tests.released.database.emails import Emails
 from tests.released.database.endpoint_options import EndpointOptions
@@ -39,6 +40,7 @@ from tests.released.database.series import Series
 from tests.released.database.source_options import SourceOptions
 from tests.released.database.source_outcomes import SourceOutcomes
 from tests.released.database.throttling import Throttling
+from tests.released.database.vendor_copies import VendorCopies
 from tests.released.database.vendors import Vendors
 from tests.support.installation import Installation
 from tests.support.servers.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
@@ -84,6 +86,7 @@ DEADLINE_COLUMNS = [
 DEADLINE_JSON_KEYS = [
     ("sources", "seen_types", "at"),
     ("sources", "seen_types", "missed_since"),
+    *(("sources", "losses", key) for key in ("since", "until", "first_recorded_at", "recorded_at")),
     ("email_recipients", "memory", "expires_at"),
 ]
 DEADLINE_FIELDS = [
@@ -165,6 +168,8 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Notices(scenario, relay),
             MissedTypes(scenario, relay),
             SourceOutcomes(scenario),
+            VendorCopies(scenario, relay),
+            DeliveryCounts(scenario, relay),
             Emails(scenario, inbox),
             scenario,
         ]

@@ -70,6 +70,7 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _skipped_events,
         _repairs,
         _catch_up,
+        _delivery_counts,
         _backups,
     ):
         steps(recorder)
@@ -413,6 +414,14 @@ def _catch_up(cli: _Recorder) -> None:
     command = "sources catch-up missed --repo acme/shop --token-file {file} --api-url {url}"
     for option in ("--dry-run", "--timeout 1"):
         cli.run(f"{command} {option}", file=relay.write_file("token", "a-token"), url=relay.receiver.url)
+
+
+def _delivery_counts(cli: _Recorder) -> None:
+    # A new tenant's output does not depend on when the dispatcher last counted. OpenAPI describes the items of `worst`.
+    cli.relay.call("POST", "/v1/tenants", json={"id": "acct_counted", "name": "Counted"})
+    command = "deliveries count --since 7d --tenant acct_counted"
+    program.wait_for("the first counts", lambda: cli.run_unrecorded(command).exit_code == 0, interval=1)
+    cli.run(command)
 
 
 def _database(cli: _Recorder) -> None:

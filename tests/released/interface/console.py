@@ -42,6 +42,8 @@ _PERIOD = "since=2026-01-01T00:00:00Z&until=2026-01-02T00:00:00Z"
 _BOOKMARKS = [
     "",
     "/",
+    "/?range=30d",
+    "/customers?range=30d",
     f"/events?state=open&type=order.*&event_id=1&consumer=demo&{_PERIOD}",
     "/events?q=demo.hello",
     "/events?delivery_state=retrying",
