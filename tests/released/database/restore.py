@@ -47,6 +47,8 @@ class Recording:
         self.settings = self._manifest.get("settings", {})
         self.verify_output = self._manifest["verify_output"]
         self.responses = json.loads(self.read("responses.json"), object_hook=self._shift_deadlines)
+        if age < timedelta():  # Relay counts no deliveries in the future.
+            self.responses = [call for call in self.responses if "/delivery-counts" not in call["name"]]
         self.checks = json.loads(self.read("checks.json"))
 
     async def restore(self, dsn):
