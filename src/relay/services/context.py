@@ -251,7 +251,7 @@ class UseCase(Generic[P, R]):
                     client.deps.disk.require_space_for_change()
                 ctx = Context(client, await _find_customer_access(client))
                 waits = self.waits_for_quorum and not client.is_apply_step
-                async with _confirmed(client.deps.barrier) if waits else nullcontext():
+                async with confirmed_writes(client.deps.barrier) if waits else nullcontext():
                     if self.counts_request and self.permission.portal and self.scope is not Scope.READ:
                         await ctx.use_portal_quota(PortalQuota.CHANGES)
                     if self.charges_storage:
@@ -355,7 +355,7 @@ def require_quorum(barrier: QuorumBarrier) -> None:
 
 
 @asynccontextmanager
-async def _confirmed(barrier: QuorumBarrier) -> AsyncIterator[None]:
+async def confirmed_writes(barrier: QuorumBarrier) -> AsyncIterator[None]:
     """Run the `with` block, then wait until enough standbys have confirmed its writes."""
     require_quorum(barrier)
     # After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost.

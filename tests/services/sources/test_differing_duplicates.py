@@ -13,7 +13,7 @@ from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
 from relay.store.sources.rejections import count_kept_duplicates
-from tests.gateway.api.harness import DEADLINE
+from tests.gateway.api.harness import DEADLINE, Harness
 from tests.services.sources.management import SOURCES, authenticate, create_source, patch
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
 from tests.services.sources.vendor_sources import get, sql
@@ -50,11 +50,15 @@ async def erase_first(harness):
     assert (await harness.send("DELETE", f"/v1/receipts/{receipt}/payload")).status < 300
 
 
-async def end_waiting_sessions(connection):
-    await connection.execute("select pg_stat_clear_snapshot()")
-    return await connection.fetch(
-        "select pg_terminate_backend(pid) from pg_stat_activity where pg_backend_pid() = any (pg_blocking_pids(pid))"
-    )
+async def blocked_session(connection):
+    """Wait until a session waits for a lock that this connection holds, and return its process ID."""
+
+    async def find():
+        await connection.execute("select pg_stat_clear_snapshot()")
+        text = "select pid from pg_stat_activity where pg_backend_pid() = any (pg_blocking_pids(pid))"
+        return await connection.fetchval(text)
+
+    return await eventually(find, DEADLINE, "a session waits for the lock")
 
 
 @pytest.mark.parametrize("corrected", ["body:id", "header:x-github-delivery", None])
@@ -113,12 +117,30 @@ async def test_one_that_cannot_be_stored_gets_503_and_its_retry_is_kept(harness,
     async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
         await connection.execute("lock table secrets in share mode")
         tasks.create_task(send_updates(harness, source, 2, status=503))
-        await eventually(lambda: end_waiting_sessions(connection), DEADLINE, "the write loses its connection")
+        await connection.execute("select pg_terminate_backend($1)", await blocked_session(connection))
     assert await causes(harness) == []
     await eventually(lambda: sql(harness, "select losses from sources where provider = 'github'"), DEADLINE, "a loss")
     await send_updates(harness, source, 2)
     await patch(harness, source, id_from="body:id")
     assert await retry(harness, source) == {"accepted": 1}
+
+
+@pytest.mark.slow
+async def test_its_response_waits_for_the_quorum(cluster, cluster_database):
+    waits_for_standbys = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'"
+    async with Harness.start(cluster.dsn(cluster_database), quorum=2) as harness:
+        await authenticate(harness)
+        source = await create_source(harness, **source_fields("github"), id_from="body:ticket")
+        await send_updates(harness, source, 1)
+        async with harness.database.transaction() as connection:
+            await connection.execute("lock table secrets in share mode")
+            sending = asyncio.create_task(send_updates(harness, source, 2))
+            await blocked_session(connection)
+            cluster.freeze()
+        await eventually(lambda: sql(harness, waits_for_standbys), DEADLINE, "the gateway waits for the standbys")
+        assert (await causes(harness), sending.done()) == (["duplicate_differs"], False)
+        cluster.thaw()
+        await sending
 
 
 async def test_a_request_that_revives_another_is_kept(harness, source):
@@ -188,6 +210,14 @@ async def test_they_leave_half_of_the_space_and_never_count_as_not_kept(harness,
     assert (page["total"], page["not_kept"]) == (MAX_COUNT // 2 + 1, None)
     kept = (await count_kept_duplicates(harness.database, source["tenant"]))[source["name"]]
     assert (kept.count, kept.is_full) == (MAX_COUNT // 2, True)
+
+
+async def test_one_is_kept_as_soon_as_a_full_source_has_space(harness, source, monkeypatch):
+    monkeypatch.setattr("relay.domain.vendors.rejections.MAX_COUNT", 2)
+    await send_updates(harness, source, 1, 2, 3)
+    await sql(harness, "delete from rejections")
+    await send_updates(harness, source, 4)
+    assert await causes(harness) == ["duplicate_differs"]
 
 
 async def test_other_rejections_in_half_of_the_space_do_not_keep_them_out(harness, source, monkeypatch):

@@ -13,6 +13,7 @@ from relay.domain.vendors.rejections import MAX_COUNT, DifferingDuplicate, KeptR
 from relay.domain.vendors.repeats import stored_fingerprint
 from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
 from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.store.replication.barrier import QuorumBarrier
 from relay.web.problems import ProblemError
 from tests.store.timeouts import DEADLINE
 from tests.support.runtime import real_runtime
@@ -28,7 +29,8 @@ class Keeper:
         self.now, self.not_kept = 0.0, []
         self.runtime = replace(real_runtime(), monotonic=lambda: self.now)
         activity = SimpleNamespace(record=lambda source_id, _: self.not_kept.append(source_id))
-        self.keeper = RejectionKeeper(SimpleNamespace(keep=write), activity, self.runtime)
+        barrier = QuorumBarrier(None, quorum=1, seconds=DEADLINE, runtime=self.runtime, emit=None)
+        self.keeper = RejectionKeeper(SimpleNamespace(keep=write), barrier, activity, self.runtime)
 
     async def keep(self, source_id, body=b""):
         source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)

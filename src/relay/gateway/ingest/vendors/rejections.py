@@ -6,8 +6,8 @@ after another. The requests that wait for it share a bounded buffer.
 Each source can store only a limited number and size of rejections. Once it is full, new requests are only counted. One
 of them is still tried each second, in case the source is no longer full.
 
-A differing duplicate gets 200, so its vendor will not send it again. Its response therefore waits for the write, and is
-an error if Relay fails to make it.
+A differing duplicate gets 200, so its vendor will not send it again. Its response therefore waits for the write and
+the quorum, and is an error if either fails. It does not wait out that failure, which would hold up its source's events.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import Counter
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NamedTuple
@@ -33,9 +34,10 @@ from relay.domain.vendors.repeats import max_repeats, stored_fingerprint
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.ingest.vendors.activity import ActivityRecorder
 from relay.gateway.ingest.vendors.responses import DUPLICATE_NOT_KEPT
-from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.services.context import confirmed_writes
+from relay.store.db.errors import StoreUnavailable
 from relay.store.journal import payload_memory
-from relay.store.replication.barrier import cancel_and_wait
+from relay.store.replication.barrier import QuorumBarrier, cancel_and_wait
 from relay.store.sources.rejections import RejectionStore
 from relay.web.problems import ProblemError
 
@@ -82,8 +84,11 @@ class _FullSource(NamedTuple):
 class RejectionKeeper:
     """One process's unwritten rejections."""
 
-    def __init__(self, store: RejectionStore, activity: ActivityRecorder, runtime: Runtime) -> None:
+    def __init__(
+        self, store: RejectionStore, barrier: QuorumBarrier, activity: ActivityRecorder, runtime: Runtime
+    ) -> None:
         self._store = store
+        self._barrier = barrier
         self._activity = activity
         self._runtime = runtime
         self._queues: dict[tuple[str, UUID], list[_Waiting]] = {}  # By (tenant, source ID), in the order of service.
@@ -103,7 +108,7 @@ class RejectionKeeper:
     ) -> None:
         """Store the request, or count it as not kept. `limit` is the source's maximum payload size in bytes.
 
-        Raise `ProblemError` if Relay fails to store a `duplicate` for which the source may have space.
+        Raise `ProblemError` if a `duplicate` cannot be written. Its write is tried even if the source was full.
         """
         assert source.options is not None, "only a supported source verifies requests"
         cost = request.size + _OVERHEAD_BYTES
@@ -111,10 +116,9 @@ class RejectionKeeper:
         has_memory = fair_share.fits(
             cost, held=self._waiting_bytes[source.id], total=self._total_waiting_bytes, limit=MAX_WAITING_BYTES
         )
-        may_fit = self._may_fit(source.id, cause, request, digest)
-        if duplicate and may_fit and not has_memory:
+        if duplicate and not has_memory:
             raise ProblemError(DUPLICATE_NOT_KEPT)
-        if not (has_memory and may_fit):
+        if not duplicate and not (has_memory and self._may_fit(source.id, cause, request, digest)):
             self._count_not_kept(source.id, cause, at)
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
@@ -172,14 +176,16 @@ class RejectionKeeper:
         """Store a batch, count the rejections that were not stored, and wake the requests that wait for it."""
         kept: set[UUID] = set()
         has_failed = True
+        has_duplicate = any(waiting.rejection.duplicate for waiting in batch)
+        confirmation = confirmed_writes(self._barrier) if has_duplicate else nullcontext()
         try:
             # A large body must first reserve its share of the process's memory for payloads.
-            async with payload_memory.turn(tenant, max(waiting.cost for waiting in batch)):
+            async with confirmation, payload_memory.turn(tenant, max(waiting.cost for waiting in batch)):
                 kept, usage = await self._store.keep(tenant, source_id, [waiting.rejection for waiting in batch])
             has_failed = False
             self._remember(source_id, usage, is_full=len(kept) != len(batch))
         except Exception as error:
-            bug = None if isinstance(error, StoreUnavailable | KeysRetired) else error
+            bug = None if isinstance(error, StoreUnavailable | ProblemError) else error
             fields = {"count": len(batch), "detail": str(error)}
             logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
         finally:
