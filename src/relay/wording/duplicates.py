@@ -14,7 +14,9 @@ if TYPE_CHECKING:
 def describe_duplicates(source: str, kept: KeptDuplicates) -> str:
     requests = count_of(kept.count, "undelivered request")
     text = f"{source} has kept {requests} with an earlier event's ID but another body."
-    return f"{text} It has no space for more, so resend later ones from the vendor." if kept.is_full else text
+    if kept.is_full:
+        text += " It has no space for more, so resend later ones from the vendor."
+    return f"{text} Each kept request expires within a week."
 
 
 def duplicates_warning(source: str, kept: KeptDuplicates) -> str:
@@ -28,5 +30,5 @@ def duplicates_remedy(source: str, *, is_retryable: bool = False) -> str:
     update = command_line("sources", "update", Name(source), "--id-from", "PLACE")
     return (
         f"If id_from does not name the event's own ID, run `{update}`, then `{retry}`. "
-        "Otherwise, such duplicates are the vendor's retries, and will expire."
+        "Otherwise, such duplicates are the vendor's retries."
     )
