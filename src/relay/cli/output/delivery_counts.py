@@ -31,11 +31,13 @@ def show_counts(streams: Streams, counts: DeliveryCountsShown, tenant_columns: C
         delivered, in_time = share(counts["delivered"], whole), share(counts["within_minute"], whole)
         lines.append(f"Delivered {delivered} ({counts['delivered']:,}), within a minute {in_time}.")
     lines.append(f"Waiting {counts['waiting']:,}. Failed {counts['failed']:,}. Canceled {counts['canceled']:,}.")
+    if counts["waiting"] or counts["failed"]:
+        lines.append("Relay counts in the background, so a recovery can take half an hour to show.")
     if counts["skipping_endpoints"]:
         lines.append(skipping_note(counts["skipping_endpoints"]))
     show(streams, *map(escaped_text, lines))
     if counts["worst"]:
-        show(streams, "", "The endpoints that did worst:")
+        show(streams, "", "The endpoints with the most undelivered or late events:")
         show_list(streams, counts["worst"], "", {**tenant_columns, **_COLUMNS}, optional=("note",), omit=("tenant",))
 
 
