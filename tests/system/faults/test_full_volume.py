@@ -165,6 +165,9 @@ def test_full_volume_without_a_reserve_starts_with_the_space_that_its_error_name
     # An earlier release kept no reserve, and its failed recovery has already deleted the caches.
     for path in (volume.outside / "pg/reserve", *volume.outside.rglob("pg_internal.init")):
         path.unlink()
+    # PostgreSQL would delete these at its start, which can free just enough space to succeed.
+    for path in volume.outside.glob("pg/r1/pg_dynshmem/*"):
+        os.truncate(path, 0)
     volume.fill()
 
     command = [*volume.enter, sys.executable, "-m", "relay", "up", "--single-process"]
