@@ -342,7 +342,8 @@ def test_rejected_header_pauses_an_endpoint_until_a_user_enables_it(source, orga
 def test_rejected_value_pauses_an_endpoint_until_it_changes(source, organization, field, rejected, stored, valid):
     ada = source.add_application()
     sync(source, organization)
-    organization.api.post(f"{ada}/endpoint", json={"url": URL, "uid": "taken", "disabled": True}).raise_for_status()
+    other = {"url": f"{URL}/other", "uid": "taken", "disabled": True}
+    organization.api.post(f"{ada}/endpoint", json=other).raise_for_status()
     path = source.add_endpoint(ada, **{field: rejected})
     for outcome in ("created", "unchanged"):
         assert [(each["outcome"], each["paused"]) for each in sync(source, organization)["problems"]] == [
