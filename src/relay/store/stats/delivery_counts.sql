@@ -1,5 +1,5 @@
 -- Maintain and read the counts of deliveries by outcome.
--- Idioms (docs/internals/sql.md): unmerged query, batch lookup, hidden filter, index match, index order, split scan.
+-- Idioms (docs/internals/sql.md): unmerged query, batch lookup, hidden filter, index match, split scan.
 
 -- name: expire_delivery_counts
 -- parameters: kept interval
@@ -35,10 +35,10 @@ on conflict do nothing;
 with unfinished as (
     select hour_in_id(d.id) as hour, count(*) as deliveries
     from (select id, endpoint_id from deliveries where status = 'pending' and scheduled_for is null
-          union all (select id, endpoint_id from deliveries where status = 'pending' and scheduled_for is not null
-                     order by endpoint_id, id)
+          union all select id, endpoint_id from deliveries where status = 'pending' and scheduled_for is not null
           union all select id, endpoint_id from deliveries where status = 'in_flight') d
-    where d.endpoint_id >= '00000000-0000-0000-0000-000000000000'  -- Always true. It selects the indexes that hold the ID.
+    -- Always true. It selects the indexes that hold both IDs.
+    where d.endpoint_id >= '00000000-0000-0000-0000-000000000000' and d.id >= '00000000-0000-0000-0000-000000000000'
     group by 1
 ), hours as (
     -- Grouping stands for a join, which could repeat a scan for each hour.
