@@ -16,7 +16,7 @@ from relay.services.context import Context, query
 from relay.services.preview.sampling import rule_of
 from relay.store.db.errors import StoreUnavailable
 from relay.store.recoveries.left_behind import search_left_behind
-from relay.store.sources.rejections import count_kept_duplicates
+from relay.store.sources.rejections import count_differing_duplicates
 from relay.store.sources.source_rows import SourceRow
 from relay.web import timestamps
 from relay.wording.commands import Name, command_line
@@ -104,16 +104,16 @@ async def warn_of_kept_requests(ctx: Context, source: SourceRow) -> list[str]:
     return [RepairWarning(f"{kept} To retry with the new secret, run {command}.")]
 
 
-async def warn_of_kept_duplicates(ctx: Context, source: SourceRow) -> list[str]:
+async def warn_of_differing_duplicates(ctx: Context, source: SourceRow) -> list[str]:
     if source.vendor is None:
         return []
     try:
-        counts = await count_kept_duplicates(ctx.deps.database, source.tenant, source.id)
+        by_source = await count_differing_duplicates(ctx.deps.database, source.tenant, source.id)
     except StoreUnavailable:
         if ctx.client.is_apply_step:  # Its transaction has not committed.
             raise
         return ["The database was too busy to check for kept duplicates."]
-    return [RepairWarning(duplicates_warning(name, kept)) for name, kept in counts.items()]
+    return [RepairWarning(duplicates_warning(name, counts)) for name, counts in by_source.items()]
 
 
 def warn_of_skipping(ctx: Context, endpoints: Mapping[UUID, str]) -> list[str]:

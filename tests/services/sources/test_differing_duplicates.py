@@ -9,10 +9,10 @@ import pytest
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS
+from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS, DuplicateCounts
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
-from relay.store.sources.rejections import count_kept_duplicates
+from relay.store.sources.rejections import count_differing_duplicates, tenants_with_differing_duplicates
 from tests.gateway.api.harness import DEADLINE, Harness
 from tests.services.sources.management import SOURCES, authenticate, create_source, patch
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
@@ -43,6 +43,18 @@ async def accepted(harness):
 
 async def causes(harness):
     return await sql(harness, "select array(select cause from rejections order by received_at)")
+
+
+async def counts(harness, source):
+    return (await count_differing_duplicates(harness.database, source["tenant"])).get(source["name"])
+
+
+async def counts_once_dropped(harness, source, dropped):
+    async def find():
+        found = await counts(harness, source)
+        return found and found.not_kept and found.not_kept.count == dropped and found
+
+    return await eventually(find, DEADLINE, f"{dropped} duplicates count as not kept")
 
 
 async def erase_first(harness):
@@ -79,8 +91,7 @@ async def test_a_respelled_or_restored_id_from_has_not_changed(harness, source, 
     for id_from in changes:
         await patch(harness, source, id_from=id_from)
     assert await retry(harness, source) == {"duplicates": 1}
-    kept = (await count_kept_duplicates(harness.database, source["tenant"]))[source["name"]]
-    assert (kept.count, kept.retryable) == (1, 0)
+    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None)
 
 
 async def test_a_second_wrong_id_from_loses_nothing(harness, source):
@@ -151,6 +162,7 @@ async def test_a_request_that_revives_another_is_kept(harness, source):
     assert await sql(harness, "select void_at from receipts")
     await send_updates(harness, source, 2)
     assert (await accepted(harness), await causes(harness)) == ([1], ["duplicate_differs"])
+    await shown_once(harness, source, "last_duplicate")
 
 
 @pytest.mark.parametrize("options", [{"id_from": None}, {"keep_rejected": False}])
@@ -208,8 +220,38 @@ async def test_they_leave_half_of_the_space_and_never_count_as_not_kept(harness,
     await shown_once(harness, source, "last_rejection")
     page = (await harness.get(f"{SOURCES}/{source['id']}/rejections")).json()
     assert (page["total"], page["not_kept"]) == (MAX_COUNT // 2 + 1, None)
-    kept = (await count_kept_duplicates(harness.database, source["tenant"]))[source["name"]]
-    assert (kept.count, kept.is_full) == (MAX_COUNT // 2, True)
+    assert (await counts_once_dropped(harness, source, 25)).kept == MAX_COUNT // 2
+
+
+async def test_one_that_other_rejections_keep_out_causes_a_warning(harness, source, monkeypatch):
+    monkeypatch.setattr("relay.domain.vendors.rejections.MAX_COUNT", 2)
+    await harness.create()
+    for number in (8, 9):
+        assert await send(harness, source, update(number), secret="wrong") == 401
+    await send_updates(harness, source, 1, 2)
+    assert (await counts_once_dropped(harness, source, 1)).kept == 0
+    assert len((await get(harness, source))["warnings"]) == 1
+    assert await tenants_with_differing_duplicates(harness.database, 10) == [source["tenant"]]
+    await harness.send("DELETE", f"{SOURCES}/{source['id']}/rejections")
+    assert (await get(harness, source))["warnings"] == []
+    assert await tenants_with_differing_duplicates(harness.database, 10) == []
+
+
+async def test_the_count_of_dropped_ones_outlasts_later_duplicates_but_not_a_week(harness, source, monkeypatch):
+    monkeypatch.setattr("relay.domain.vendors.rejections.MAX_BYTES", 10_000)
+    await send_updates(harness, source, 1)
+    for count in (1, 2):
+        assert await send(harness, source, update(2) + b" " * 10_000) == 200
+        await counts_once_dropped(harness, source, count)
+        await send_updates(harness, source, 1)
+    await sql(
+        harness,
+        "update sources set last_duplicate = "
+        "jsonb_set(last_duplicate, '{not_kept,until}', to_jsonb(now() - interval '7 days'))",
+    )
+    assert await counts(harness, source) is None
+    assert await send(harness, source, update(3) + b" " * 10_000) == 200
+    await counts_once_dropped(harness, source, 1)
 
 
 async def test_one_is_kept_as_soon_as_a_full_source_has_space(harness, source, monkeypatch):
@@ -225,8 +267,7 @@ async def test_other_rejections_in_half_of_the_space_do_not_keep_them_out(harnes
     for number in (8, 9):
         assert await send(harness, source, update(number), secret="wrong") == 401
     await send_updates(harness, source, 1, 2)
-    kept = (await count_kept_duplicates(harness.database, source["tenant"]))[source["name"]]
-    assert (kept.count, kept.is_full) == (1, False)
+    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None)
 
 
 @pytest.mark.parametrize(("subject", "remaining"), [("user1", 0), ("user2", 1), ("nobody", 2)])

@@ -22,7 +22,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.secret_copies import SecretCopies
 from relay.store.endpoints.tenant_routing import TenantRoutingReader
-from relay.store.sources.rejections import count_kept_duplicates, tenants_with_kept_duplicates
+from relay.store.sources.rejections import count_differing_duplicates, tenants_with_differing_duplicates
 from relay.wording.commands import commands_in_tenant
 from relay.wording.duplicates import duplicates_warning
 
@@ -36,7 +36,7 @@ _COMPARE_SECONDS = 5.0
 
 
 async def diagnose_flows(database: Database) -> Findings:
-    """Check the sources and endpoints of the tenants other than customers, and every tenant's kept duplicates."""
+    """Check the sources and endpoints of the tenants other than customers, and all differing duplicates."""
     reader = TenantRoutingReader(database)
     findings: list[Finding] = []
     try:
@@ -45,9 +45,9 @@ async def diagnose_flows(database: Database) -> Findings:
         for tenant, is_organization in tenants[:_MAX_TENANTS]:
             routing = await reader.read(tenant, is_organization=is_organization)
             findings += _routing_findings(tenant, routing, operational_events.get(tenant, OperationalEvents.ON))
-        for tenant in await tenants_with_kept_duplicates(database, _MAX_TENANTS):
-            for name, kept in (await count_kept_duplicates(database, tenant)).items():
-                findings += _source_findings(tenant, name, [duplicates_warning(name, kept)])
+        for tenant in await tenants_with_differing_duplicates(database, _MAX_TENANTS):
+            for name, counts in (await count_differing_duplicates(database, tenant)).items():
+                findings += _source_findings(tenant, name, [duplicates_warning(name, counts)])
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []

@@ -72,6 +72,11 @@ class NotKept(RequestCount):
 
 
 @dataclass(frozen=True, slots=True)
+class DuplicatesNotKept(RequestCount):
+    """The differing duplicates that got 200 but could not be stored. Unlike `NotKept`, they cause no notice."""
+
+
+@dataclass(frozen=True, slots=True)
 class Rejected(RequestCount):
     """The requests that a source has rejected in a row."""
 
@@ -109,7 +114,7 @@ class SeenTypes:
         return SeenTypes(dict(oldest_first[-MAX_SEEN_TYPES:]))
 
 
-Activity = LastEvent | LastDuplicate | LastRejection | NotKept | Rejected | SignedRejected | Dropped | SeenTypes
+Activity = LastEvent | LastDuplicate | LastRejection | RequestCount | SeenTypes
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,6 +22,7 @@ from uuid import UUID
 
 from msgspec import Struct, msgpack
 
+from relay.domain.auth.vendor_sources import DuplicatesNotKept
 from relay.domain.events import marks
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.original import OriginalRequest
@@ -96,12 +97,12 @@ class DifferingDuplicate(Struct, frozen=True):
     id_from: str
 
 
-class KeptDuplicates(Struct, frozen=True):
-    """The number of a source's differing duplicates. The `retryable` ones were kept under another `id_from`."""
+class DuplicateCounts(Struct, frozen=True):
+    """A source's differing duplicates. The `retryable` ones were kept under another `id_from`."""
 
-    count: int
+    kept: int
     retryable: int
-    is_full: bool
+    not_kept: DuplicatesNotKept | None
 
 
 class NewRejection(Struct, frozen=True):

@@ -10,13 +10,13 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.vendors.rejections import MAX_DAYS, KeptDuplicates, Retried
+from relay.domain.vendors.rejections import MAX_DAYS, DuplicateCounts, Retried
 from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Timestamp, id_schema
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel
 from relay.store.auth.credentials import NoSuchSource
-from relay.store.sources.rejections import START, RejectionPosition, RejectionRow, count_kept_duplicates
+from relay.store.sources.rejections import START, RejectionPosition, RejectionRow, count_differing_duplicates
 from relay.store.sources.source_rows import SourceRow
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, ProblemError
@@ -86,8 +86,8 @@ async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> R
 
 
 @query()
-async def get_kept_duplicates(ctx: Context, source_id: UUID) -> KeptDuplicates | None:
-    counts = await count_kept_duplicates(ctx.deps.database, ctx.tenant, source_id)
+async def get_differing_duplicates(ctx: Context, source_id: UUID) -> DuplicateCounts | None:
+    counts = await count_differing_duplicates(ctx.deps.database, ctx.tenant, source_id)
     return next(iter(counts.values()), None)
 
 

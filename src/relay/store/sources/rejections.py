@@ -19,12 +19,13 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import DuplicatesNotKept
 from relay.domain.events.type_from import parse_type_from
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import (
     MAX_DAYS,
     DifferingDuplicate,
-    KeptDuplicates,
+    DuplicateCounts,
     KeptRequest,
     NewRejection,
     Retried,
@@ -217,20 +218,20 @@ class RejectionStore:
         return position, [Retried.DUPLICATE if isinstance(result, DifferingDuplicate) else result for result in results]
 
 
-async def tenants_with_kept_duplicates(database: Database, limit: int) -> list[str]:
-    return [row["tenant"] for row in await database.fetch("tenants_with_kept_duplicates", limit)]
+async def tenants_with_differing_duplicates(database: Database, limit: int) -> list[str]:
+    return [row["tenant"] for row in await database.fetch("tenants_with_differing_duplicates", MAX_DAYS, limit)]
 
 
-async def count_kept_duplicates(
+async def count_differing_duplicates(
     database: Database, tenant: str, source_id: UUID | None = None
-) -> dict[str, KeptDuplicates]:
+) -> dict[str, DuplicateCounts]:
     """Count the differing duplicates of one or all of a tenant's sources, by name. Omit a source that has none."""
     counts = {}
-    for row in await database.fetch("count_kept_duplicates", tenant, source_id, MAX_DAYS):
-        usage = Usage(row["all_count"], row["all_bytes"], duplicates=row["count"], duplicates_size=row["bytes"])
-        has_space = usage.admits(Rejection.DUPLICATE_DIFFERS, row["largest_bytes"])
-        retryable = sum(not _is_same_place(place, row["id_from"]) for place in row["kept_under"])
-        counts[row["source"]] = KeptDuplicates(row["count"], retryable, is_full=not has_space)
+    for row in await database.fetch("count_differing_duplicates", tenant, source_id, MAX_DAYS):
+        kept_under = row["kept_under"] or []
+        retryable = sum(not _is_same_place(place, row["id_from"]) for place in kept_under)
+        not_kept = row["not_kept"] and msgspec.json.decode(row["not_kept"], type=DuplicatesNotKept)
+        counts[row["source"]] = DuplicateCounts(len(kept_under), retryable, not_kept)
     return counts
 
 

@@ -55,27 +55,31 @@ select true from journal j
 where j.day = (select r.journal_day from receipts r where r.id = $1) and j.receipt_id = $1 and j.erased_at is null
 for share of j skip locked;
 
--- name: tenants_with_kept_duplicates
--- parameters: limit
+-- name: tenants_with_differing_duplicates
+-- parameters: days double precision, limit
 -- index:
-select distinct r.tenant from rejections r where r.duplicate_of is not null order by r.tenant limit $1;
+select r.tenant from rejections r where r.duplicate_of is not null
+union
+select s.tenant from sources s
+where s.removed_at is null and (s.last_duplicate #>> '{not_kept,until}')::timestamptz > now() - $1 * interval '1 day'
+order by tenant limit $2;
 
--- name: count_kept_duplicates
+-- name: count_differing_duplicates
 -- parameters: tenant, source id or null for all, days double precision
 -- index: sources_page, rejections_of_source
--- Count each source's kept duplicates whose bodies differ. `kept_under` has each one's `id_from`.
-select source_name(s.name) as source, s.options ->> 'id_from' as id_from, k.* from sources s
+-- Return the sources that have recent duplicates whose bodies differ.
+-- `kept_under` has each kept one's `id_from`, and `not_kept` counts those that did not fit.
+select source_name(s.name) as source, s.options ->> 'id_from' as id_from, k.kept_under, k.not_kept from sources s
 cross join lateral (
-    select count(r.duplicate_of) as count,
-           array_agg(r.id_from) filter (where r.duplicate_of is not null) as kept_under,
-           max(octet_length(r.request)) filter (where r.duplicate_of is not null) as largest_bytes,
-           sum(octet_length(r.request) + coalesce(octet_length(r.repeats), 0))
-               filter (where r.duplicate_of is not null) as bytes,
-           count(*) as all_count, sum(octet_length(r.request) + coalesce(octet_length(r.repeats), 0)) as all_bytes
+    select array_agg(r.id_from) as kept_under,
+           case when (s.last_duplicate #>> '{not_kept,until}')::timestamptz > now() - $3 * interval '1 day'
+                then s.last_duplicate ->> 'not_kept' end as not_kept
     from rejections r
-    where r.source_id = s.id and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3))
+    where r.source_id = s.id and r.duplicate_of is not null
+      and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3))
 ) k
-where s.tenant = $1 and s.removed_at is null and s.provider is not null and (s.id = $2) is not false and k.count > 0
+where s.tenant = $1 and s.removed_at is null and s.provider is not null and (s.id = $2) is not false
+  and (k.kept_under is not null or k.not_kept is not null)
 order by s.id desc;
 
 -- name: list_rejections
@@ -150,7 +154,7 @@ returning r.id;
 -- name: reset_rejection_counts
 -- parameters: source id
 -- index: sources_pkey
-update sources s set not_kept = null, rejected = null where s.id = $1;
+update sources s set not_kept = null, rejected = null, last_duplicate = s.last_duplicate - 'not_kept' where s.id = $1;
 
 -- name: prune_rejections
 -- parameters: days double precision, batch integer

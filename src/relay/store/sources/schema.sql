@@ -30,7 +30,7 @@ create table sources (
     last_rejection jsonb,
     keep_rejected boolean not null default false,  -- Whether to store failed requests in `rejections`.
     not_kept jsonb,  -- Counts the failed requests that did not fit there.
-    last_duplicate jsonb,
+    last_duplicate jsonb,  -- Its own `not_kept` counts the differing duplicates that did not fit.
     by_customer boolean not null default false,  -- Whether a customer's own key has configured it.
     created_since_0_5 boolean not null default false,  -- If false, it keeps the earlier event types and size limit.
     customer_owns_from timestamptz,  -- From then, all its secrets are a customer's. Null if the organization set it.

@@ -107,7 +107,7 @@ update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s
 -- Add a gateway's latest events, rejections and losses to its vendor sources' activity.
 -- Keep the later of two records, because gateways write independently. Return the sources that are locked,
 -- because waiting for one tenant's apply would hold the other tenants' rows.
--- The count of rejections that were not kept starts again after a pause of `days`.
+-- A count of requests that were not kept starts again after a pause of `days`.
 with locked as materialized (
     select s.id from sources s where s.id = any ($ids::uuid[]) for no key update skip locked
 ), updated as (
@@ -117,7 +117,12 @@ with locked as materialized (
         last_rejection = case when (s.last_rejection ->> 'at')::timestamptz > (n.rejection ->> 'at')::timestamptz
                               then s.last_rejection else coalesce(n.rejection, s.last_rejection) end,
         last_duplicate = case when (s.last_duplicate ->> 'at')::timestamptz > (n.duplicate ->> 'at')::timestamptz
-                              then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end,
+                              then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end
+            -- The count of duplicates that were not kept carries over to the new record.
+            || jsonb_strip_nulls(jsonb_build_object('not_kept', add_request_counts(
+                   case when (s.last_duplicate #>> '{not_kept,until}')::timestamptz > now() - $days * interval '1 day'
+                        then s.last_duplicate -> 'not_kept' end,
+                   n.duplicates_not_kept))),
         not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz
                                                                   - $days * interval '1 day'
                         then add_request_counts(s.not_kept, n.not_kept)
@@ -127,7 +132,7 @@ with locked as materialized (
         seen_types = case when n.types is null then s.seen_types else add_seen_types(s.seen_types, n.types -> 'receipts') end
     from jsonb_to_recordset($activity::text::jsonb) as n (
         id uuid, event jsonb, duplicate jsonb, rejection jsonb, not_kept jsonb, rejected jsonb, signed jsonb,
-        dropped jsonb, types jsonb)
+        dropped jsonb, types jsonb, duplicates_not_kept jsonb)
     where s.id = n.id and s.id = any (array(select l.id from locked l))
 )
 select s.id from sources s where s.id = any ($ids) and s.id <> all (array(select l.id from locked l));

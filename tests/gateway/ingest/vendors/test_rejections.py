@@ -110,9 +110,10 @@ async def test_a_duplicate_whose_write_fails_is_an_error(error):
     async def fail(*_):
         raise error
 
+    keeper = Keeper(fail)
     with pytest.raises(ProblemError) as raised:
-        await Keeper(fail).keep_duplicate(uuid4())
-    assert raised.value.problem.kind.status == 503
+        await keeper.keep_duplicate(uuid4())
+    assert (raised.value.problem.kind.status, keeper.not_kept) == (503, [])
 
 
 async def test_each_duplicate_of_a_flood_is_stored_or_an_error():

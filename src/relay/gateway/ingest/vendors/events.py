@@ -155,7 +155,10 @@ class VendorEvents:
                     return accepted
                 # The request revived another request's void event, whose body may differ.
                 first = await self._review_duplicate(submission, receipt_id)
-                return _as_differing(source, submission, receipt_id, first) or accepted
+                differing = _as_differing(source, submission, receipt_id, first)
+                if differing:
+                    self._activity.record(source.id, LastDuplicate(runtime.now(), posted.type, receipt_id, first.type))
+                return differing or accepted
             first = await self._review_duplicate(submission, receipt_id)
             if not first.is_lost:
                 duplicate = LastDuplicate(runtime.now(), posted.type, receipt_id, first.type)

@@ -22,7 +22,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import fair_share, ids
-from relay.domain.auth.vendor_sources import NotKept, VendorSource
+from relay.domain.auth.vendor_sources import DuplicatesNotKept, NotKept, VendorSource
 from relay.domain.events.idempotency import hook_key, vendor_key
 from relay.domain.events.subject import subject_digest
 from relay.domain.events.type_from import TypeHeader
@@ -119,7 +119,7 @@ class RejectionKeeper:
         if duplicate and not has_memory:
             raise ProblemError(DUPLICATE_NOT_KEPT)
         if not duplicate and not (has_memory and self._may_fit(source.id, cause, request, digest)):
-            self._count_not_kept(source.id, cause, at)
+            self._activity.record(source.id, NotKept(1, at, at))
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
         subject = _subject(source, request, limit)
@@ -146,9 +146,12 @@ class RejectionKeeper:
             await asyncio.wait([self._writing], timeout=timeout)
             await cancel_and_wait(self._writing)
 
-    def _count_not_kept(self, source_id: UUID, cause: Rejection, at: datetime) -> None:
-        if cause is not Rejection.DUPLICATE_DIFFERS:
+    def _count_not_kept(self, source_id: UUID, rejection: NewRejection, *, has_failed: bool) -> None:
+        at = rejection.received_at
+        if not rejection.duplicate:
             self._activity.record(source_id, NotKept(1, at, at))
+        elif not has_failed:  # After a failure, the vendor gets an error instead of 200.
+            self._activity.record(source_id, DuplicatesNotKept(1, at, at))
 
     def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
         """Return whether the source may have space for the request, so that a write is worth trying."""
@@ -191,7 +194,7 @@ class RejectionKeeper:
         finally:
             for waiting in batch:
                 if waiting.rejection.id not in kept:
-                    self._count_not_kept(source_id, waiting.rejection.cause, waiting.rejection.received_at)
+                    self._count_not_kept(source_id, waiting.rejection, has_failed=has_failed)
                 self._waiting_bytes[source_id] -= waiting.cost
                 self._total_waiting_bytes -= waiting.cost
                 waiting.has_failed = has_failed

@@ -107,7 +107,7 @@ async def show_source(
         status=422 if errors else 200,
         provider=_provider_of(source),
         rejections=await rejections.list_rejections(visit.client, source_id, _OLDEST_REJECTIONS),
-        duplicates=await rejections.get_kept_duplicates(visit.client, source_id),
+        duplicates=await rejections.get_differing_duplicates(visit.client, source_id),
         describe_duplicates=describe_duplicates,
         retried=retried,
         values=values or with_shown(saved_values(source.model_dump())),
