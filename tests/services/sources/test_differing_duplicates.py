@@ -18,6 +18,7 @@ from tests.services.sources.management import SOURCES, authenticate, create_sour
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
 from tests.services.sources.vendor_sources import get, sql
 from tests.support.installation import eventually
+from tests.support.locks import blocked_session
 from tests.support.vendor_requests import source_fields
 
 
@@ -60,17 +61,6 @@ async def counts_once_dropped(harness, source, dropped):
 async def erase_first(harness):
     receipt = ids.write(ids.RECEIPT, await sql(harness, "select receipt_id from journal order by number"))
     assert (await harness.send("DELETE", f"/v1/receipts/{receipt}/payload")).status < 300
-
-
-async def blocked_session(connection):
-    """Wait until a session waits for a lock that this connection holds, and return its process ID."""
-
-    async def find():
-        await connection.execute("select pg_stat_clear_snapshot()")
-        text = "select pid from pg_stat_activity where pg_backend_pid() = any (pg_blocking_pids(pid))"
-        return await connection.fetchval(text)
-
-    return await eventually(find, DEADLINE, "a session waits for the lock")
 
 
 @pytest.mark.parametrize("corrected", ["body:id", "header:x-github-delivery", None])

@@ -11,7 +11,7 @@ from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_COUNT, DifferingDuplicate, KeptRequest, Usage
 from relay.domain.vendors.repeats import stored_fingerprint
-from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
+from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, Duplicate, RejectionKeeper
 from relay.store.db.errors import KeysRetired, StoreUnavailable
 from relay.store.replication.barrier import QuorumBarrier
 from relay.web.problems import ProblemError
@@ -36,9 +36,9 @@ class Keeper:
         source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)
         await self.keeper.keep(source, Rejection.SIGNATURE_MISMATCH, request, self.runtime.now(), len(body))
 
-    async def keep_duplicate(self, source_id, body=b""):
+    async def keep_duplicate(self, source_id, body=b"", payload_bytes=0):
         source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)
-        duplicate = DifferingDuplicate(uuid4(), "body:ticket")
+        duplicate = Duplicate(DifferingDuplicate(uuid4(), "body:ticket"), payload_bytes, on_slow_write=lambda: None)
         await self.keeper.keep(source, Rejection.DUPLICATE_DIFFERS, request, self.runtime.now(), len(body), duplicate)
 
 
@@ -116,7 +116,8 @@ async def test_a_duplicate_whose_write_fails_is_an_error(error):
     assert (raised.value.problem.kind.status, keeper.not_kept) == (503, [])
 
 
-async def test_each_duplicate_of_a_flood_is_stored_or_an_error():
+@pytest.mark.parametrize("body", [MEBIBYTE, b"x"], ids=["plain", "compressed"])
+async def test_each_duplicate_of_a_flood_is_stored_or_an_error(body):
     written, source = [], uuid4()
 
     async def write(_tenant, _source_id, batch):
@@ -124,7 +125,7 @@ async def test_each_duplicate_of_a_flood_is_stored_or_an_error():
         return {each.id for each in batch}, Usage()
 
     keeper = Keeper(write)
-    flood = [keeper.keep_duplicate(source, MEBIBYTE) for _ in range(100)]
+    flood = [keeper.keep_duplicate(source, body, len(MEBIBYTE)) for _ in range(100)]
     outcomes = await asyncio.gather(*flood, return_exceptions=True)
     assert outcomes.count(None) == len(written)
     assert {type(outcome) for outcome in outcomes if outcome} == {ProblemError}

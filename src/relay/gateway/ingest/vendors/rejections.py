@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import Counter
+from collections.abc import Callable
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -67,6 +68,17 @@ class _Waiting:
     has_failed: bool = False  # Whether the write failed. A write to a full source succeeds, and stores nothing.
 
 
+class Duplicate(NamedTuple):
+    """A differing duplicate to keep. Its request holds the decompressed body, `payload_bytes`, until the write ends.
+
+    `on_slow_write` is called once the request has waited for `RESPONSE_SECONDS`.
+    """
+
+    match: DifferingDuplicate
+    payload_bytes: int
+    on_slow_write: Callable[[], None]
+
+
 class _FullSource(NamedTuple):
     """A source that was full at its last write. `usage` sums up its stored rejections.
 
@@ -104,14 +116,14 @@ class RejectionKeeper:
         request: KeptRequest,
         at: datetime,
         limit: int,
-        duplicate: DifferingDuplicate | None = None,
+        duplicate: Duplicate | None = None,
     ) -> None:
         """Store the request, or count it as not kept. `limit` is the source's maximum payload size in bytes.
 
         Raise `ProblemError` if a `duplicate` cannot be written. Its write is tried even if the source was full.
         """
         assert source.options is not None, "only a supported source verifies requests"
-        cost = request.size + _OVERHEAD_BYTES
+        cost = max(request.size, duplicate.payload_bytes if duplicate else 0) + _OVERHEAD_BYTES
         digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
         has_memory = fair_share.fits(
             cost, held=self._waiting_bytes[source.id], total=self._total_waiting_bytes, limit=MAX_WAITING_BYTES
@@ -125,7 +137,8 @@ class RejectionKeeper:
         subject = _subject(source, request, limit)
         repeat_limit = max_repeats(request, limit)  # How many more copies of this request can be stored.
         event_key = _event_key(source, request)
-        rejection = NewRejection(rejection_id, at, cause, subject, request, digest, repeat_limit, event_key, duplicate)
+        match = duplicate.match if duplicate else None
+        rejection = NewRejection(rejection_id, at, cause, subject, request, digest, repeat_limit, event_key, match)
         waiting = _Waiting(rejection, cost)
         self._queues.setdefault((source.tenant, source.id), []).append(waiting)
         self._waiting_bytes[source.id] += cost
@@ -133,10 +146,13 @@ class RejectionKeeper:
         if self._writing is None or self._writing.done():
             self._writing = asyncio.create_task(self._write_all(), name="keeping rejections")
         try:
-            async with asyncio.timeout(None if duplicate else RESPONSE_SECONDS):
+            async with asyncio.timeout(RESPONSE_SECONDS):
                 await waiting.is_done.wait()
         except TimeoutError:
-            return  # The write continues.
+            if not duplicate:
+                return  # The write continues.
+            duplicate.on_slow_write()
+            await waiting.is_done.wait()
         if duplicate and waiting.has_failed:
             raise ProblemError(DUPLICATE_NOT_KEPT)
 

@@ -23,6 +23,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import Counter
+from collections.abc import Callable
 from contextlib import closing
 from datetime import datetime, timedelta
 from functools import partial
@@ -60,7 +61,7 @@ from relay.gateway.ingest.vendors.challenges import Challenges
 from relay.gateway.ingest.vendors.events import MAX_TRIES, Arrival, VendorEvents
 from relay.gateway.ingest.vendors.large_bodies import LARGE_BYTES, Upload, Uploads, expands_to_large
 from relay.gateway.ingest.vendors.outage_queue import OutageQueue, QueuedRequest, WaitAbandoned
-from relay.gateway.ingest.vendors.rejections import RejectionKeeper
+from relay.gateway.ingest.vendors.rejections import Duplicate, RejectionKeeper
 from relay.store.db.errors import StoreUnavailable
 from relay.web.anonymous import ACCOUNT, REPORT_SECONDS, mark_authenticated
 from relay.web.bodies import Disconnected, RequestBody
@@ -245,8 +246,14 @@ class VendorHandler(IngestHandler):
         source, event = await self._authenticate(scope, request, source, sent)
         if isinstance(event, Reply):
             return responses.reply_response(event)
+
+        def release_turn() -> None:
+            """Let another large request have the turn, once the outage queue or the keeper counts this body."""
+            sent.forget_fields()
+            upload.close()
+
         if source.options is None or not may_store_late(source.options, event):
-            return await self._store(scope, request, source, sent, event)
+            return await self._store(scope, request, source, sent, event, release_turn)
         request.can_wait = True
         request.private_key = f"request {self._runtime.entropy(16).hex()}"
         credentials, checked_as_of = request.credentials, self._runtime.now() - request.waited
@@ -255,13 +262,9 @@ class VendorHandler(IngestHandler):
             # Each try starts from the credentials that verified the event, so that the append notices any change.
             request.credentials = credentials
             request.waited = self._runtime.now() - checked_as_of
-            return await self._store(scope, request, source, sent, event)
+            return await self._store(scope, request, source, sent, event, release_turn)
 
-        def on_wait() -> None:
-            sent.forget_fields()
-            upload.close()  # The outage queue now counts the body, so another large request can have the turn.
-
-        queued = QueuedRequest(request.owner, request.arrived, _memory_of(scope, sent, event), on_wait)
+        queued = QueuedRequest(request.owner, request.arrived, _memory_of(scope, sent, event), release_turn)
         try:
             return await self._outage_queue.run(queued, store)
         except WaitAbandoned:
@@ -269,7 +272,13 @@ class VendorHandler(IngestHandler):
             raise
 
     async def _store(
-        self, scope: Scope, request: _Request, source: VendorSource, sent: VendorRequest, event: VendorEvent
+        self,
+        scope: Scope,
+        request: _Request,
+        source: VendorSource,
+        sent: VendorRequest,
+        event: VendorEvent,
+        release_turn: Callable[[], None],
     ) -> HttpResponse:
         """Append a verified event. If its source has changed, verify the request again."""
         # Do not leave a known change for the append to find, because newer requests would then overtake this one.
@@ -292,7 +301,8 @@ class VendorHandler(IngestHandler):
             if isinstance(appended, DifferingDuplicate):
                 # A customer's signature must stop counting once its organization replaces the secret.
                 verified = None if source.by_customer else event.original
-                await self._keep(scope, request, source, sent.body, Rejection.DUPLICATE_DIFFERS, appended, verified)
+                duplicate = Duplicate(appended, len(event.payload), on_slow_write=release_turn)
+                await self._keep(scope, request, source, sent.body, Rejection.DUPLICATE_DIFFERS, duplicate, verified)
             if appended:
                 return responses.reply_response(event.reply) if event.reply else _SUCCESS[source.provider]
             credentials, has_changed = await self._cache.latest(), True
@@ -365,7 +375,7 @@ class VendorHandler(IngestHandler):
         source: VendorSource,
         body: bytes,
         cause: Rejection,
-        duplicate: DifferingDuplicate | None = None,
+        duplicate: Duplicate | None = None,
         verified: OriginalRequest | None = None,
     ) -> None:
         """Store a rejected request for a later retry, if the source keeps such requests."""
