@@ -198,6 +198,16 @@ def test_loss_has_the_source_count_period_and_remedy(reader):
     assert ("  relay sources catch-up" in text) is not reader.is_customer
 
 
+@pytest.mark.parametrize("skipped", range(4))
+def test_longest_remedies_fit_in_a_chat_message(skipped):
+    reader = Reader("acct_" + "o" * 64, "o" * 100, "o" * 100, "https://relay.example.com/webhooks")
+    providers = [name for name, provider in PROVIDERS.items() if provider.may_not_retry]
+    providers.sort(key=lambda name: len(PROVIDERS[name].recovery_help), reverse=True)
+    notice = write_losses(reader, *providers[skipped:] * 10)
+    assert PROVIDERS[providers[skipped]].recovery_help in notice.text
+    assert len(notice.text) + len(notice.url) < MAX_CONTENT_LENGTH - 200
+
+
 def test_losses_that_do_not_fit_are_summed_up():
     notice = write_losses(TEAM, *10 * ("github", "gitlab", "woocommerce", "later"))
     listed = notice.text.count("at least 11 ")

@@ -170,7 +170,7 @@ def write_list(reader: Reader, items: Sequence[Item], affected: Mapping[UUID, Af
     else:
         noun = "webhook endpoint" if reader.is_customer else "endpoint"
     entries = [_entry(reader, item, affected) for item in items[:MAX_LISTED]]
-    blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)])
+    blocks = _fit([_block(reader, item, entry) for item, entry in zip(items, entries, strict=False)], entries)
     shown = entries[: len(blocks)]
     default_advice = wording.for_customer if reader.is_customer else wording.advice
     advice = list(dict.fromkeys(entry.advice or default_advice for entry in shown))
@@ -219,11 +219,15 @@ def _tenant_of(item: Item) -> str:
     return item.finding.subject.tenant
 
 
-def _fit(blocks: Sequence[str]) -> list[str]:
-    """Return the first blocks that fit in `MAX_LIST_LENGTH`, and at least one."""
+def _fit(blocks: Sequence[str], entries: Sequence[Entry]) -> list[str]:
+    """Return the first blocks that fit in `MAX_LIST_LENGTH`, and at least one. Each further kind of advice counts."""
     kept, length = [blocks[0]], len(blocks[0])
-    for block in blocks[1:]:
+    given_advice = {entries[0].advice}
+    for block, entry in zip(blocks[1:], entries[1:], strict=True):
         length += len(block)
+        if entry.advice not in given_advice:
+            given_advice.add(entry.advice)
+            length += len(entry.advice)
         if length > MAX_LIST_LENGTH:
             break
         kept.append(block)
