@@ -6,9 +6,11 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.rejections import MAX_BYTES
 from relay.services.sources.forwarding import FORMER_HANDLER
-from tests.gateway.api.harness import URL
+from tests.gateway.api.harness import DEADLINE, URL
 from tests.support.asgi import call
+from tests.support.installation import eventually
 from tests.support.vendor_requests import signed_request
 
 SOURCES = "/console/settings/sources"
@@ -198,7 +200,9 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
     assert "kept" not in (await browser.get(path)).values("data-fact")
 
 
-async def test_differing_duplicates_are_counted_once_on_the_page(harness, browser):
+@pytest.mark.parametrize("space", [MAX_BYTES, 0], ids=["kept", "dropped"])
+async def test_differing_duplicates_are_counted_once_on_the_page(harness, browser, monkeypatch, space):
+    monkeypatch.setattr("relay.domain.vendors.rejections.MAX_BYTES", space)
     path = await create(browser, "github", secret="right", id_from="body:ticket")
     handler = {"step": "handler", "url": "https://app.example.com/", "past": "on"}
     assert (await browser.post(f"{path}/setup", handler)).status == 200
@@ -206,8 +210,12 @@ async def test_differing_duplicates_are_counted_once_on_the_page(harness, browse
     for number in range(3):
         request = signed_request("github", f"/in/{row[0]}", b'{"ticket": 7, "id": %d}' % number, secret="right")
         await call(harness.relay.app, "POST", request.url, headers=request.headers.items(), body=request.body)
-    page = await browser.get(path)
-    assert " 2 " in page.texts('data-fact="kept-duplicates"')[0]
+
+    async def counting_page():
+        page = await browser.get(path)
+        return page if any(" 2 " in text for text in page.texts('data-fact="kept-duplicates"')) else None
+
+    page = await eventually(counting_page, DEADLINE, "the page counts both")
     assert "--id-from" not in page.text
     assert "rejecting" not in page.values("data-status")
 
