@@ -35,7 +35,10 @@ from relay.wording.signals import format_seconds
 
 MAX_LISTED = 20
 MAX_LIST_LENGTH = 1_000
-"""The maximum total length of a notice's entries. With its advice and link, a notice then fits in a Discord message."""
+"""The maximum total length of a notice's entries, with any advice that differs from the first entry's.
+
+With that entry's advice and the link, a notice then fits in a Discord message.
+"""
 
 _ATTEMPT_MARGIN = timedelta(minutes=5)
 """How far a suggested recovery reaches before the first recorded failure."""
@@ -220,7 +223,7 @@ def _tenant_of(item: Item) -> str:
 
 
 def _fit(blocks: Sequence[str], entries: Sequence[Entry]) -> list[str]:
-    """Return the first blocks that fit in `MAX_LIST_LENGTH`, and at least one. Each further kind of advice counts."""
+    """Return the first blocks that fit in `MAX_LIST_LENGTH`, and at least one."""
     kept, length = [blocks[0]], len(blocks[0])
     given_advice = {entries[0].advice}
     for block, entry in zip(blocks[1:], entries[1:], strict=True):
