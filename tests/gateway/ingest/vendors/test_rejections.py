@@ -11,8 +11,14 @@ from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_COUNT, DifferingDuplicate, KeptRequest, Usage
 from relay.domain.vendors.repeats import stored_fingerprint
-from relay.gateway.ingest.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, Duplicate, RejectionKeeper
-from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.gateway.ingest.vendors.rejections import (
+    LOCK_SECONDS,
+    MAX_WAITING_BYTES,
+    RECHECK_SECONDS,
+    Duplicate,
+    RejectionKeeper,
+)
+from relay.store.db.errors import KeysRetired, StoreBusy, StoreUnavailable
 from relay.store.replication.barrier import QuorumBarrier
 from relay.web.problems import ProblemError
 from tests.store.timeouts import DEADLINE
@@ -114,6 +120,26 @@ async def test_a_duplicate_whose_write_fails_is_an_error(error):
     with pytest.raises(ProblemError) as raised:
         await keeper.keep_duplicate(uuid4())
     assert (raised.value.problem.kind.status, keeper.not_kept) == (503, [])
+
+
+async def test_a_locked_source_is_tried_again_for_a_bounded_time():
+    async def locked(*_):
+        keeper.now += 1
+        raise StoreBusy
+
+    keeper = Keeper(locked)
+    with pytest.raises(ProblemError):
+        await keeper.keep_duplicate(uuid4())
+    assert keeper.now == LOCK_SECONDS
+
+
+async def test_a_duplicate_larger_than_the_buffer_is_counted_as_not_kept():
+    async def full(*_):
+        return set(), Usage()
+
+    keeper, source = Keeper(full), uuid4()
+    await keeper.keep_duplicate(source, payload_bytes=2 * MAX_WAITING_BYTES)
+    assert keeper.not_kept == [source]
 
 
 @pytest.mark.parametrize("body", [MEBIBYTE, b"x"], ids=["plain", "compressed"])

@@ -36,7 +36,7 @@ from relay.domain.vendors.request import VendorRequest
 from relay.gateway.ingest.vendors.activity import ActivityRecorder
 from relay.gateway.ingest.vendors.responses import DUPLICATE_NOT_KEPT
 from relay.services.context import confirmed_writes
-from relay.store.db.errors import StoreUnavailable
+from relay.store.db.errors import StoreBusy, StoreUnavailable
 from relay.store.journal import payload_memory
 from relay.store.replication.barrier import QuorumBarrier, cancel_and_wait
 from relay.store.sources.rejections import RejectionStore
@@ -55,15 +55,19 @@ RECHECK_SECONDS = 1.0
 RESPONSE_SECONDS = 2.0
 """How long a rejection's response waits for the write. Slack gives up after three seconds."""
 
+LOCK_SECONDS = 30.0
+"""How long the write is tried again while its source is locked. Other sources are served between the tries."""
+
 logger = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)
 class _Waiting:
-    """A rejection that waits to be written. `cost` is its memory in bytes."""
+    """A rejection that waits to be written. `cost` is its memory in bytes, and `since` is monotonic time."""
 
     rejection: NewRejection
     cost: int
+    since: float
     is_done: asyncio.Event = field(default_factory=asyncio.Event)
     has_failed: bool = False  # Whether the write failed. A write to a full source succeeds, and stores nothing.
 
@@ -123,7 +127,9 @@ class RejectionKeeper:
         Raise `ProblemError` if a `duplicate` cannot be written. Its write is tried even if the source was full.
         """
         assert source.options is not None, "only a supported source verifies requests"
-        cost = max(request.size, duplicate.payload_bytes if duplicate else 0) + _OVERHEAD_BYTES
+        cost = request.size + _OVERHEAD_BYTES
+        if duplicate:  # Even the largest one must reach the store, which decides whether it fits.
+            cost = min(max(cost, duplicate.payload_bytes), MAX_WAITING_BYTES)
         digest = stored_fingerprint(source.options, request, cause)  # Copies of one request share it.
         has_memory = fair_share.fits(
             cost, held=self._waiting_bytes[source.id], total=self._total_waiting_bytes, limit=MAX_WAITING_BYTES
@@ -139,7 +145,7 @@ class RejectionKeeper:
         event_key = _event_key(source, request)
         match = duplicate.match if duplicate else None
         rejection = NewRejection(rejection_id, at, cause, subject, request, digest, repeat_limit, event_key, match)
-        waiting = _Waiting(rejection, cost)
+        waiting = _Waiting(rejection, cost, self._runtime.monotonic())
         self._queues.setdefault((source.tenant, source.id), []).append(waiting)
         self._waiting_bytes[source.id] += cost
         self._total_waiting_bytes += cost
@@ -204,6 +210,11 @@ class RejectionKeeper:
             has_failed = False
             self._remember(source_id, usage, is_full=len(kept) != len(batch))
         except Exception as error:
+            if isinstance(error, StoreBusy) and self._runtime.monotonic() < batch[0].since + LOCK_SECONDS:
+                # It goes behind the other sources, but stays ahead of its own source's newer requests.
+                self._queues[tenant, source_id] = batch + self._queues.pop((tenant, source_id), [])
+                batch = []  # Its requests go on waiting.
+                return
             bug = None if isinstance(error, StoreUnavailable | ProblemError) else error
             fields = {"count": len(batch), "detail": str(error)}
             logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
