@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
 
 from relay.domain.plurals import count_of
@@ -11,6 +12,9 @@ from relay.wording.durations import format_timestamp
 if TYPE_CHECKING:
     from relay.domain.vendors.rejections import DuplicateCounts
 
+_CLOCK_MARGIN = timedelta(minutes=1)
+"""How much earlier than Relay a vendor may date a request."""
+
 
 def describe_duplicates(source: str, counts: DuplicateCounts) -> str:
     kind = "with an earlier event's ID but another body"
@@ -19,17 +23,36 @@ def describe_duplicates(source: str, counts: DuplicateCounts) -> str:
         sentences.append(f"{source} has kept {count_of(counts.kept, 'undelivered request')} {kind}.")
         sentences.append("Each kept request expires within a week.")
     if dropped := counts.not_kept:
-        period = f"from {format_timestamp(dropped.since.isoformat())} to {format_timestamp(dropped.until.isoformat())}"
-        sentences.append(f"{source} had no space for {count_of(dropped.count, 'request')} {kind}, {period}.")
-        sentences.append("If you correct id_from, resend that period's events from the vendor.")
+        start = format_timestamp(dropped.since.isoformat())
+        end = format_timestamp((dropped.until + timedelta(seconds=1)).isoformat())  # The format rounds down.
+        sentences.append(f"{source} returned 200 but had no space for {count_of(dropped.count, 'request')} {kind}.")
+        sentences.append(f"It dropped such requests between {start} and {end}.")
     return " ".join(sentences)
 
 
 def duplicates_warning(source: str, counts: DuplicateCounts) -> str:
-    return f"{describe_duplicates(source, counts)} {duplicates_remedy(source, is_retryable=counts.retryable > 0)}"
+    sentences = [describe_duplicates(source, counts)]
+    if counts.kept:
+        sentences.append(_retry_step(source, is_retryable=counts.retryable > 0))
+    if counts.not_kept:
+        resend = _resend_step(source, counts.provider, counts.not_kept.since)
+        sentences.append(f"To recover the dropped ones, make sure that id_from is correct, then {resend}.")
+    if not counts.kept:
+        discard = command_line("sources", "rejections", Name(source), "--discard")
+        sentences.append(f"To clear this warning and delete any kept requests, run `{discard}`.")
+    return " ".join(sentences)
 
 
-def duplicates_remedy(source: str, *, is_retryable: bool = False) -> str:
+def _resend_step(source: str, provider: str, since: datetime) -> str:
+    if provider != "github":
+        return "resend that period's events from the vendor"
+    # Without `--after-restore`, the command skips the requests that got 200.
+    period = ("--after-restore", "--since", f"{(since - _CLOCK_MARGIN).astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}")
+    command = command_line("sources", "catch-up", Name(source), "--repo", "OWNER/REPO", "--token-file", "FILE", *period)
+    return f"run `{command}` within three days of the first"
+
+
+def _retry_step(source: str, *, is_retryable: bool) -> str:
     retry = command_line("sources", "rejections", Name(source), "--retry")
     if is_retryable:
         return f"Its id_from has changed since, so run `{retry}`."

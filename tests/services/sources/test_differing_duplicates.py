@@ -3,16 +3,21 @@
 import asyncio
 import gzip
 import json
+from datetime import UTC, datetime, timedelta
+from unittest.mock import AsyncMock
 
 import pytest
 
 from relay.domain import ids
+from relay.domain.auth.vendor_sources import DuplicatesNotKept
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS, DuplicateCounts
+from relay.store.db.calls import on
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
 from relay.store.sources.rejections import count_differing_duplicates, tenants_with_differing_duplicates
+from relay.store.sources.sources import SourceStore
 from tests.gateway.api.harness import DEADLINE, Harness
 from tests.services.sources.management import SOURCES, authenticate, create_source, patch
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
@@ -26,6 +31,12 @@ from tests.support.vendor_requests import source_fields
 async def source(harness):
     await authenticate(harness)
     return await create_source(harness, **source_fields("github"), id_from="body:ticket", subject_from="body:user")
+
+
+@pytest.fixture
+def no_lock_timeout(monkeypatch):
+    """Keep a blocked write in one transaction, instead of trying it again."""
+    monkeypatch.setattr("relay.store.sources.rejections.set_lock_timeout", AsyncMock())
 
 
 def update(number):
@@ -81,7 +92,7 @@ async def test_a_respelled_or_restored_id_from_has_not_changed(harness, source, 
     for id_from in changes:
         await patch(harness, source, id_from=id_from)
     assert await retry(harness, source) == {"duplicates": 1}
-    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None)
+    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None, provider="github")
 
 
 async def test_a_second_wrong_id_from_loses_nothing(harness, source):
@@ -113,6 +124,7 @@ async def test_copies_that_arrive_together_are_all_recovered(harness, source):
     assert sorted(await accepted(harness)) == [*range(5)]
 
 
+@pytest.mark.usefixtures("no_lock_timeout")
 async def test_one_that_cannot_be_stored_gets_503_and_its_retry_is_kept(harness, source):
     await send_updates(harness, source, 1)
     async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
@@ -124,6 +136,18 @@ async def test_one_that_cannot_be_stored_gets_503_and_its_retry_is_kept(harness,
     await send_updates(harness, source, 2)
     await patch(harness, source, id_from="body:id")
     assert await retry(harness, source) == {"accepted": 1}
+
+
+async def test_a_locked_source_delays_only_its_own(harness, source):
+    other = await create_source(harness, **source_fields("github"), name="other", id_from="body:ticket")
+    await send_updates(harness, source, 1)
+    async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
+        await on(connection).execute("lock_rejections", ids.parse(ids.SOURCE, source["id"]))
+        blocked = tasks.create_task(send_updates(harness, source, 2))
+        await blocked_session(connection)
+        await send_updates(harness, other, 3, 4)
+        assert not blocked.done()
+    assert await causes(harness) == ["duplicate_differs"] * 2
 
 
 @pytest.mark.slow
@@ -257,7 +281,22 @@ async def test_other_rejections_in_half_of_the_space_do_not_keep_them_out(harnes
     for number in (8, 9):
         assert await send(harness, source, update(number), secret="wrong") == 401
     await send_updates(harness, source, 1, 2)
-    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None)
+    assert await counts(harness, source) == DuplicateCounts(kept=1, retryable=0, not_kept=None, provider="github")
+
+
+async def test_the_period_of_dropped_ones_covers_gateways_that_write_out_of_order(harness, source):
+    await send_updates(harness, source, 1, 1)
+    await shown_once(harness, source, "last_duplicate")
+    store, source_id = SourceStore(harness.credentials.issuer), ids.parse(ids.SOURCE, source["id"])
+    last = datetime.now(UTC)
+    first = last - timedelta(hours=1)
+    for at in (last, first):
+        while await store.record_activity([(source_id, DuplicatesNotKept(1, at, at))]):
+            pass
+    assert (await counts(harness, source)).not_kept == DuplicatesNotKept(2, first, last)
+    warning = (await get(harness, source))["warnings"][-1]
+    assert f"--after-restore --since {first - timedelta(minutes=1):%Y-%m-%dT%H:%M:%SZ}`" in warning
+    assert ("--discard" in warning, "--retry" in warning) == (True, False)
 
 
 @pytest.mark.parametrize(("subject", "remaining"), [("user1", 0), ("user2", 1), ("nobody", 2)])
@@ -279,9 +318,12 @@ async def test_a_copy_that_arrives_during_the_erasure_is_not_kept(harness, sourc
     async with harness.database.transaction() as connection:
         await connection.execute("select erase_events(array(select id from receipts))")
         await send_updates(harness, source, 2)
-    assert await causes(harness) == []
+    assert await send(harness, source, update(3), secret="wrong") == 401
+    await shown_once(harness, source, "last_rejection")  # Any earlier count has been written too.
+    assert (await causes(harness), await counts(harness, source)) == (["signature_mismatch"], None)
 
 
+@pytest.mark.usefixtures("no_lock_timeout")
 async def test_an_erasure_waits_for_a_copy_that_is_being_stored(harness, source):
     async def waiting(count):
         text = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"

@@ -22,7 +22,6 @@ from relay.domain.endpoints.routing_warnings import HEARTBEAT_PREFIX
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Setup
 from relay.wording.commands import Name
-from relay.wording.duplicates import duplicates_remedy
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown, RejectionShown, RejectionsNotKept, SourceLastDuplicate, SourceShown
@@ -119,7 +118,6 @@ def print_rejections(
         causes = {rejection["cause"] for rejection in kept}
         if Rejection.DUPLICATE_DIFFERS in causes:
             streams.line("\nA request with duplicate_differs has an earlier event's ID but another body.")
-            streams.hint(duplicates_remedy(source))
         if causes != {Rejection.DUPLICATE_DIFFERS}:
             streams.line(f"\n{_rejection_remedies(source)}")
     else:

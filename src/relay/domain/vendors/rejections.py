@@ -103,6 +103,7 @@ class DuplicateCounts(Struct, frozen=True):
     kept: int
     retryable: int
     not_kept: DuplicatesNotKept | None
+    provider: str
 
 
 class NewRejection(Struct, frozen=True):

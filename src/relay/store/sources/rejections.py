@@ -34,7 +34,7 @@ from relay.domain.vendors.rejections import (
 from relay.domain.vendors.repeats import RequestCopy, add_repeat, shown_cause, size_of
 from relay.store.auth import audit
 from relay.store.db.calls import Connection, on
-from relay.store.db.database import Database
+from relay.store.db.database import Database, set_lock_timeout
 from relay.store.disk.guard import UNGUARDED
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
@@ -88,18 +88,21 @@ class RejectionStore:
     async def keep(self, tenant: str, source_id: UUID, rejections: Sequence[NewRejection]) -> tuple[set[UUID], Usage]:
         """Store the rejections that fit within the source's limits on count and size. Can raise `KeysRetired`.
 
-        Return their ids, and the source's usage of those limits. Equal fingerprints mean that a request is a repeat.
+        Return the IDs of all but those that did not fit, and the source's usage of those limits. Equal fingerprints
+        mean that a request is a repeat. Raise `StoreBusy` instead of waiting long for a lock.
         """
         kept = set()
         disk = self._database.disk
         total_bytes = sum(rejection.request.size for rejection in rejections)
         disk_guard = UNGUARDED if disk is None else disk.writing(total_bytes)
         async with disk_guard, self._database.transaction() as connection:
+            await set_lock_timeout(connection)
             await on(connection).execute("lock_rejections", source_id)
             (measured,) = await on(connection).fetch("measure_rejections", source_id)
             usage, fingerprints = Usage(**measured), set(measured["fingerprints"])
             for rejection in rejections:
                 if rejection.duplicate and not await _lock_first_copy(connection, rejection.duplicate):
+                    kept.add(rejection.id)  # It goes with its erased first copy, so nobody should resend it.
                     continue
                 usage_with_repeat = None
                 if rejection.fingerprint in fingerprints:
@@ -231,7 +234,7 @@ async def count_differing_duplicates(
         kept_under = row["kept_under"] or []
         retryable = sum(not _is_same_place(place, row["id_from"]) for place in kept_under)
         not_kept = row["not_kept"] and msgspec.json.decode(row["not_kept"], type=DuplicatesNotKept)
-        counts[row["source"]] = DuplicateCounts(len(kept_under), retryable, not_kept)
+        counts[row["source"]] = DuplicateCounts(len(kept_under), retryable, not_kept, row["provider"])
     return counts
 
 

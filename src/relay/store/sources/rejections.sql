@@ -69,7 +69,8 @@ order by tenant limit $2;
 -- index: sources_page, rejections_of_source
 -- Return the sources that have recent duplicates whose bodies differ.
 -- `kept_under` has each kept one's `id_from`, and `not_kept` counts those that did not fit.
-select source_name(s.name) as source, s.options ->> 'id_from' as id_from, k.kept_under, k.not_kept from sources s
+select source_name(s.name) as source, s.options ->> 'id_from' as id_from, s.provider, k.kept_under, k.not_kept
+from sources s
 cross join lateral (
     select array_agg(r.id_from) as kept_under,
            case when (s.last_duplicate #>> '{not_kept,until}')::timestamptz > now() - $3 * interval '1 day'

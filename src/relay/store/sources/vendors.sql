@@ -118,11 +118,14 @@ with locked as materialized (
                               then s.last_rejection else coalesce(n.rejection, s.last_rejection) end,
         last_duplicate = case when (s.last_duplicate ->> 'at')::timestamptz > (n.duplicate ->> 'at')::timestamptz
                               then s.last_duplicate else coalesce(n.duplicate, s.last_duplicate) end
-            -- The count of duplicates that were not kept carries over to the new record.
-            || jsonb_strip_nulls(jsonb_build_object('not_kept', add_request_counts(
-                   case when (s.last_duplicate #>> '{not_kept,until}')::timestamptz > now() - $days * interval '1 day'
-                        then s.last_duplicate -> 'not_kept' end,
-                   n.duplicates_not_kept))),
+            -- Its count of duplicates that were not kept is the sum of the stored count and the new one.
+            || coalesce((
+                select jsonb_build_object('not_kept', jsonb_build_object(
+                           'count', sum(c.count), 'since', min(c.since), 'until', max(c.until)))
+                from unnest(array[s.last_duplicate -> 'not_kept', n.duplicates_not_kept]) counted,
+                     jsonb_to_record(counted) as c (count bigint, since timestamptz, until timestamptz)
+                where c.until > now() - $days * interval '1 day'
+                having count(*) > 0), '{}'),
         not_kept = case when (s.not_kept ->> 'until')::timestamptz > (n.not_kept ->> 'since')::timestamptz
                                                                   - $days * interval '1 day'
                         then add_request_counts(s.not_kept, n.not_kept)

@@ -218,6 +218,7 @@ async def test_differing_duplicates_are_counted_once_on_the_page(harness, browse
     page = await eventually(counting_page, DEADLINE, "the page counts both")
     assert "--id-from" not in page.text
     assert "rejecting" not in page.values("data-status")
+    assert f"{path}/rejections/discard" in page.values("action")
 
 
 async def test_new_secret_is_blamed_only_after_it_has_failed(harness, browser):

@@ -53,6 +53,12 @@ def command(relay: ApiClient, streams: Streams, source: str, *, retry: bool, dis
             streams.document({"data": kept, "not_kept": not_kept})
         else:
             print_rejections(streams, source, kept, not_kept)
+            _print_warnings(streams, relay, source_id)
+
+
+def _print_warnings(streams: Streams, relay: ApiClient, source_id: str) -> None:
+    """Print the source's warnings, which count the differing duplicates that it kept or dropped."""
+    streams.warn(*find_resource(relay, "source", source_id).get("warnings", ()))
 
 
 def _fetch_not_kept(relay: ApiClient, path: str) -> RejectionsNotKept | None:
@@ -77,5 +83,4 @@ def _retry(streams: Streams, relay: ApiClient, source: str, path: str) -> None:
         streams.document({"id": step["id"], **totals, "not_kept": not_kept})
     else:
         print_retried(streams, source, totals, not_kept)
-        if totals["duplicates"]:  # The source warns of those that it still keeps.
-            streams.warn(*find_resource(relay, "source", step["id"]).get("warnings", ()))
+        _print_warnings(streams, relay, step["id"])
