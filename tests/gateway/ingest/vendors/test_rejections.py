@@ -133,6 +133,24 @@ async def test_a_locked_source_is_tried_again_for_a_bounded_time():
     assert keeper.now == LOCK_SECONDS
 
 
+async def test_a_request_outlasts_the_older_ones_in_its_locked_batch():
+    source, newer = uuid4(), []
+
+    async def write(_tenant, _source_id, batch):
+        if keeper.now == LOCK_SECONDS:
+            return {each.id for each in batch}, Usage()
+        keeper.now += 1
+        if not newer:
+            newer.append(asyncio.create_task(keeper.keep(source)))
+        await asyncio.sleep(0)
+        raise StoreBusy
+
+    keeper = Keeper(write)
+    await keeper.keep(source)
+    await newer[0]
+    assert keeper.not_kept == [source]
+
+
 async def test_a_duplicate_larger_than_the_buffer_is_counted_as_not_kept():
     async def full(*_):
         return set(), Usage()

@@ -210,11 +210,10 @@ class RejectionKeeper:
             has_failed = False
             self._remember(source_id, usage, is_full=len(kept) != len(batch))
         except Exception as error:
-            if isinstance(error, StoreBusy) and self._runtime.monotonic() < batch[0].since + LOCK_SECONDS:
-                # It goes behind the other sources, but stays ahead of its own source's newer requests.
-                self._queues[tenant, source_id] = batch + self._queues.pop((tenant, source_id), [])
-                batch = []  # Its requests go on waiting.
-                return
+            if isinstance(error, StoreBusy):
+                batch = self._requeue(tenant, source_id, batch)
+                if not batch:
+                    return
             bug = None if isinstance(error, StoreUnavailable | ProblemError) else error
             fields = {"count": len(batch), "detail": str(error)}
             logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
@@ -228,6 +227,13 @@ class RejectionKeeper:
                 waiting.is_done.set()
             if not self._waiting_bytes[source_id]:
                 del self._waiting_bytes[source_id]
+
+    def _requeue(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> list[_Waiting]:
+        """Queue a locked source's batch behind the other sources. Return the part that has waited too long instead."""
+        cutoff = self._runtime.monotonic() - LOCK_SECONDS
+        if recent := [waiting for waiting in batch if waiting.since > cutoff]:
+            self._queues[tenant, source_id] = recent + self._queues.pop((tenant, source_id), [])
+        return [waiting for waiting in batch if waiting.since <= cutoff]
 
     def _remember(self, source_id: UUID, usage: Usage, *, is_full: bool) -> None:
         """Record whether a source is full, and drop the outdated records of other sources."""
