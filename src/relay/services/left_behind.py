@@ -113,7 +113,8 @@ async def warn_of_differing_duplicates(ctx: Context, source: SourceRow) -> list[
         if ctx.client.is_apply_step:  # Its transaction has not committed.
             raise
         return ["The database was too busy to check for kept duplicates."]
-    return [RepairWarning(duplicates_warning(name, counts)) for name, counts in by_source.items()]
+    now = ctx.deps.runtime.now()
+    return [RepairWarning(duplicates_warning(name, counts, now)) for name, counts in by_source.items()]
 
 
 def warn_of_skipping(ctx: Context, endpoints: Mapping[UUID, str]) -> list[str]:

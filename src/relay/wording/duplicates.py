@@ -15,6 +15,9 @@ if TYPE_CHECKING:
 _CLOCK_MARGIN = timedelta(minutes=1)
 """How much earlier than Relay a vendor may date a request."""
 
+_MAX_HISTORY = timedelta(days=7)
+"""How long GitHub Enterprise Server keeps events. `catch-up` rejects a much longer period."""
+
 
 def describe_duplicates(source: str, counts: DuplicateCounts) -> str:
     kind = "with an earlier event's ID but another body"
@@ -30,26 +33,27 @@ def describe_duplicates(source: str, counts: DuplicateCounts) -> str:
     return " ".join(sentences)
 
 
-def duplicates_warning(source: str, counts: DuplicateCounts) -> str:
+def duplicates_warning(source: str, counts: DuplicateCounts, now: datetime) -> str:
     sentences = [describe_duplicates(source, counts)]
     if counts.kept:
         sentences.append(_retry_step(source, is_retryable=counts.retryable > 0))
     if counts.not_kept:
-        resend = _resend_step(source, counts.provider, counts.not_kept.since)
-        sentences.append(f"To recover the dropped ones, make sure that id_from is correct, then {resend}.")
+        sentences.append(_resend_step(source, counts.provider, counts.not_kept.since, now))
     if not counts.kept:
         discard = command_line("sources", "rejections", Name(source), "--discard")
         sentences.append(f"To clear this warning and delete any kept requests, run `{discard}`.")
     return " ".join(sentences)
 
 
-def _resend_step(source: str, provider: str, since: datetime) -> str:
+def _resend_step(source: str, provider: str, since: datetime, now: datetime) -> str:
+    text = "To recover the dropped ones, make sure that id_from is correct, then"
     if provider != "github":
-        return "resend that period's events from the vendor"
+        return f"{text} resend that period's events from the vendor. Those already delivered may arrive twice."
+    start = max(since - _CLOCK_MARGIN, now - _MAX_HISTORY)
     # Without `--after-restore`, the command skips the requests that got 200.
-    period = ("--after-restore", "--since", f"{(since - _CLOCK_MARGIN).astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}")
+    period = ("--after-restore", "--since", f"{start.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}")
     command = command_line("sources", "catch-up", Name(source), "--repo", "OWNER/REPO", "--token-file", "FILE", *period)
-    return f"run `{command}` within three days of the first"
+    return f"{text} run `{command}`. GitHub keeps events for three days. Those already delivered may arrive twice."
 
 
 def _retry_step(source: str, *, is_retryable: bool) -> str:

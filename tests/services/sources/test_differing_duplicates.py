@@ -18,6 +18,7 @@ from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
 from relay.store.sources.rejections import count_differing_duplicates, tenants_with_differing_duplicates
 from relay.store.sources.sources import SourceStore
+from relay.wording.duplicates import duplicates_warning
 from tests.gateway.api.harness import DEADLINE, Harness
 from tests.services.sources.management import SOURCES, authenticate, create_source, patch
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
@@ -297,6 +298,13 @@ async def test_the_period_of_dropped_ones_covers_gateways_that_write_out_of_orde
     warning = (await get(harness, source))["warnings"][-1]
     assert f"--after-restore --since {first - timedelta(minutes=1):%Y-%m-%dT%H:%M:%SZ}`" in warning
     assert ("--discard" in warning, "--retry" in warning) == (True, False)
+
+
+def test_the_suggested_catch_up_starts_at_most_a_week_ago():
+    now = datetime(2027, 1, 31, tzinfo=UTC)
+    dropped = DuplicatesNotKept(9, now - timedelta(days=30), now)
+    warning = duplicates_warning("code", DuplicateCounts(0, 0, dropped, "github"), now)
+    assert "--since 2027-01-24T00:00:00Z`" in warning
 
 
 @pytest.mark.parametrize(("subject", "remaining"), [("user1", 0), ("user2", 1), ("nobody", 2)])

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from relay.admin.doctor.api import ApiReader, CheckedTenant
@@ -47,7 +48,7 @@ async def diagnose_flows(database: Database) -> Findings:
             findings += _routing_findings(tenant, routing, operational_events.get(tenant, OperationalEvents.ON))
         for tenant in await tenants_with_differing_duplicates(database, _MAX_TENANTS):
             for name, counts in (await count_differing_duplicates(database, tenant)).items():
-                findings += _source_findings(tenant, name, [duplicates_warning(name, counts)])
+                findings += _source_findings(tenant, name, [duplicates_warning(name, counts, datetime.now(UTC))])
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []

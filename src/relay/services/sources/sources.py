@@ -93,7 +93,7 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
             # `unchecked` warns if only part of the routing was loaded, and that part has no receiver for the source.
             item.warnings = routing.source_warnings(item.name) + routing.unchecked([item.name])
             if item.name in duplicates:
-                item.warnings.append(duplicates_warning(item.name, duplicates[item.name]))
+                item.warnings.append(duplicates_warning(item.name, duplicates[item.name], ctx.deps.runtime.now()))
     return SourcePage(data=shown, next_cursor=cursor)
 
 
