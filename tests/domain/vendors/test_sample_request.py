@@ -2,6 +2,7 @@
 
 import json
 from datetime import UTC, datetime
+from functools import cache
 from uuid import UUID, uuid4
 
 import pytest
@@ -114,9 +115,13 @@ def test_only_a_type_in_a_header_is_a_guess():
     assert guesses == [True, False]
 
 
+@cache
+def stripe_client():
+    return stripe.StripeClient("sk_test_unused")  # Each client loads the root certificates, which is slow.
+
+
 def thin_event(event_type):
-    client = stripe.StripeClient("sk_test_unused")
-    return client.parse_event_notification_without_verification(build("stripe", event_type)[1].body)
+    return stripe_client().parse_event_notification_without_verification(build("stripe", event_type)[1].body)
 
 
 def test_stripes_library_parses_each_of_its_thin_types():
