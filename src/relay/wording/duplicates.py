@@ -18,6 +18,8 @@ _CLOCK_MARGIN = timedelta(minutes=1)
 _MAX_HISTORY = timedelta(days=7)
 """How long GitHub Enterprise Server keeps events. `catch-up` rejects a much longer period."""
 
+_REPEATS = "Those already delivered may arrive twice."
+
 
 def describe_duplicates(source: str, counts: DuplicateCounts) -> str:
     kind = "with an earlier event's ID but another body"
@@ -48,12 +50,12 @@ def duplicates_warning(source: str, counts: DuplicateCounts, now: datetime) -> s
 def _resend_step(source: str, provider: str, since: datetime, now: datetime) -> str:
     text = "To recover the dropped ones, make sure that id_from is correct, then"
     if provider != "github":
-        return f"{text} resend that period's events from the vendor. Those already delivered may arrive twice."
+        return f"{text} resend every event that the vendor sent or retried in that period. {_REPEATS}"
     start = max(since - _CLOCK_MARGIN, now - _MAX_HISTORY)
     # Without `--after-restore`, the command skips the requests that got 200.
     period = ("--after-restore", "--since", f"{start.astimezone(UTC):%Y-%m-%dT%H:%M:%SZ}")
     command = command_line("sources", "catch-up", Name(source), "--repo", "OWNER/REPO", "--token-file", "FILE", *period)
-    return f"{text} run `{command}`. GitHub keeps events for three days. Those already delivered may arrive twice."
+    return f"{text} run `{command}`. GitHub keeps events for three days. {_REPEATS}"
 
 
 def _retry_step(source: str, *, is_retryable: bool) -> str:

@@ -38,6 +38,15 @@ def test_redelivery_does_not_keep_an_event_in_the_period():
     assert select(0, 0, 0, first_hour=-1) == []
 
 
+@pytest.mark.parametrize(
+    ("statuses", "selected_ids"), [([0, 200], [1]), ([0, 500, 200, 200], [2]), ([200, 500], []), ([0, 500], [])]
+)
+def test_restore_selects_an_older_event_whose_redelivery_succeeded_in_the_period(statuses, selected_ids):
+    missed = select(*statuses, first_hour=-1, after_restore=True)
+    assert [event.original.id for event in missed] == selected_ids
+    assert select(*statuses, first_hour=-1) == []
+
+
 def test_latest_attempt_decides_whether_an_event_is_too_large():
     assert [select(*each)[0].is_too_large for each in ((0, 413), (413, 0))] == [True, False]
 

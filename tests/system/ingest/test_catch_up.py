@@ -297,6 +297,12 @@ def test_only_a_restore_repeats_events_that_got_a_2xx(github, run):
     assert run(command=AFTER_RESTORE).guids == []
 
 
+def test_restore_repeats_an_older_event_that_was_redelivered_after_the_backup(github, run):
+    lost = github.record(200, guid=github.record(0, hours_ago=30), redelivery=True)
+    assert (run(command=AFTER_RESTORE).guids, github.redelivered) == ([lost], [lost])
+    assert run(command=AFTER_RESTORE).guids == []
+
+
 @pytest.mark.parametrize("other", [f"{REPO}0", ORG])
 def test_another_webhooks_receipt_does_not_hide_a_missed_event(client, github, source, run, other):
     github.hooks[other] = source["ingest_url"]

@@ -83,7 +83,8 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
     """Return a webhook's missed events, given its attempts from newest to oldest.
 
     The original attempt must be at or after `selection.since`. If redeliveries counted, an event that keeps failing
-    would be selected forever.
+    would be selected forever. After a restore, a successful redelivery stands for an older original, because Relay may
+    have lost it too.
     """
     by_guid: defaultdict[str, list[Attempt]] = defaultdict(list)
     for attempt in attempts:
@@ -91,6 +92,8 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
     missed = []
     for group in by_guid.values():
         originals = [attempt for attempt in group if not attempt.redelivery]
+        if selection.after_restore:
+            originals += [attempt for attempt in reversed(group) if attempt.succeeded]
         original = next(filter(selection.includes, originals), None)
         if original is None:
             continue
