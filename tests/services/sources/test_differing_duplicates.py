@@ -323,12 +323,35 @@ async def test_an_erased_payload_has_no_kept_copies(harness, source):
 
 async def test_a_copy_that_arrives_during_the_erasure_is_not_kept(harness, source):
     await send_updates(harness, source, 1)
-    async with harness.database.transaction() as connection:
+    async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
         await connection.execute("select erase_events(array(select id from receipts))")
-        await send_updates(harness, source, 2)
+        tasks.create_task(send_updates(harness, source, 2))
+        await blocked_session(connection)
     assert await send(harness, source, update(3), secret="wrong") == 401
     await shown_once(harness, source, "last_rejection")  # Any earlier count has been written too.
     assert (await causes(harness), await counts(harness, source)) == (["signature_mismatch"], None)
+
+
+async def test_a_copy_that_arrives_during_a_failed_erasure_is_kept(harness, source):
+    await send_updates(harness, source, 1)
+    async with asyncio.TaskGroup() as tasks, harness.database.transaction() as connection:
+        await connection.execute("savepoint before; select erase_events(array(select id from receipts))")
+        tasks.create_task(send_updates(harness, source, 2))
+        await blocked_session(connection)
+        await connection.execute("rollback to before")
+    assert await causes(harness) == ["duplicate_differs"]
+
+
+async def test_a_retry_during_a_failed_erasure_keeps_the_copy(harness, source):
+    await send_updates(harness, source, 1, 2, 3)
+    await patch(harness, source, id_from="body:team")
+    await send_updates(harness, source, 4)
+    async with harness.database.transaction() as connection:
+        await connection.execute("savepoint before; select from journal for update")
+        assert (await harness.send("POST", f"{SOURCES}/{source['id']}/rejections/retry", {})).status == 503
+        await connection.execute("rollback to before")
+    assert await retry(harness, source) == {"duplicates": 2}
+    assert await causes(harness) == ["duplicate_differs"] * 2
 
 
 @pytest.mark.usefixtures("no_lock_timeout")

@@ -91,18 +91,22 @@ class RejectionStore:
         Return the IDs of all but those that did not fit, and the source's usage of those limits. Equal fingerprints
         mean that a request is a repeat. Raise `StoreBusy` instead of waiting long for a lock.
         """
-        kept = set()
         disk = self._database.disk
         total_bytes = sum(rejection.request.size for rejection in rejections)
         disk_guard = UNGUARDED if disk is None else disk.writing(total_bytes)
         async with disk_guard, self._database.transaction() as connection:
             await set_lock_timeout(connection)
             await on(connection).execute("lock_rejections", source_id)
+            # A duplicate goes with its erased first copy, so nobody should resend it. These locks come before the
+            # writes, because an erasure takes its locks in that order.
+            erased = {
+                new.id for new in rejections if new.duplicate and not await _lock_first_copy(connection, new.duplicate)
+            }
+            kept = set()
             (measured,) = await on(connection).fetch("measure_rejections", source_id)
             usage, fingerprints = Usage(**measured), set(measured["fingerprints"])
             for rejection in rejections:
-                if rejection.duplicate and not await _lock_first_copy(connection, rejection.duplicate):
-                    kept.add(rejection.id)  # It goes with its erased first copy, so nobody should resend it.
+                if rejection.id in erased:
                     continue
                 usage_with_repeat = None
                 if rejection.fingerprint in fingerprints:
@@ -116,7 +120,7 @@ class RejectionStore:
                 else:
                     continue
                 kept.add(rejection.id)
-        return kept, replace(usage, fingerprints=frozenset(fingerprints))
+        return kept | erased, replace(usage, fingerprints=frozenset(fingerprints))
 
     async def _insert(self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection) -> int:
         """Store a rejection, and return its size."""
@@ -217,6 +221,7 @@ class RejectionStore:
             first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
             repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
             results = await verify([RequestCopy(position.received_at, first), *repeats])
+            await set_lock_timeout(connection)  # An erasure may hold the first copy while it waits for this row.
             await _record_retry(connection, position.id, results)
         return position, [Retried.DUPLICATE if isinstance(result, DifferingDuplicate) else result for result in results]
 

@@ -50,10 +50,11 @@ values ($id, $tenant, $source_id, $received_at, $cause, $body_bytes, subject_has
 -- name: lock_first_copy
 -- parameters: receipt
 -- index: receipts_pkey, journal_pkey
--- Return no row if the payload is gone, or is being removed. A later erasure waits, and so finds the caller's duplicate.
+-- Return no row if the payload is gone. A later erasure waits, and so finds the caller's duplicate.
+-- An erasure in progress may still roll back, so wait for it instead of skipping the row.
 select true from journal j
 where j.day = (select r.journal_day from receipts r where r.id = $1) and j.receipt_id = $1 and j.erased_at is null
-for share of j skip locked;
+for share of j;
 
 -- name: tenants_with_differing_duplicates
 -- parameters: days double precision, limit
