@@ -122,7 +122,8 @@ class Gateway:
         abandoned = await self.appender.drain(timeout)
         await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.vendors.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
-        await self.vendors.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
+        # Leave half of the time to write the count of the rejections that were not kept.
+        await self.vendors.keeper.finish(max(0.0, deadline - self.runtime.monotonic()) / 2)
         await self.vendors.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.producers.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned + self.vendors.outage_queue.abandoned_at_close

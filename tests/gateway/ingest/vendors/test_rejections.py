@@ -133,6 +133,21 @@ async def test_a_locked_source_is_tried_again_for_a_bounded_time():
     assert keeper.now == LOCK_SECONDS
 
 
+async def test_shutdown_counts_the_rejections_that_are_still_queued():
+    is_writing, sources = asyncio.Event(), [uuid4(), uuid4()]
+
+    async def blocked(*_):
+        is_writing.set()
+        await asyncio.Event().wait()
+
+    keeper = Keeper(blocked)
+    requests = asyncio.gather(*[keeper.keep(source) for source in sources])
+    await is_writing.wait()
+    await keeper.keeper.finish(0)
+    await requests
+    assert keeper.not_kept == sources
+
+
 async def test_a_request_outlasts_the_older_ones_in_its_locked_batch():
     source, newer = uuid4(), []
 

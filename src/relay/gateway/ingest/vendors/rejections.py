@@ -163,10 +163,13 @@ class RejectionKeeper:
             raise ProblemError(DUPLICATE_NOT_KEPT)
 
     async def finish(self, timeout: float) -> None:
-        """Write the waiting rejections within `timeout` seconds, and stop."""
+        """Write the waiting rejections within `timeout` seconds, count the rest as not kept, and stop."""
         if self._writing is not None:
             await asyncio.wait([self._writing], timeout=timeout)
             await cancel_and_wait(self._writing)
+        while self._queues:
+            (_, source_id), queue = self._queues.popitem()
+            self._release(source_id, queue, kept=set(), has_failed=True)
 
     def _count_not_kept(self, source_id: UUID, rejection: NewRejection, *, has_failed: bool) -> None:
         at = rejection.received_at
@@ -198,7 +201,7 @@ class RejectionKeeper:
             await self._write(tenant, source_id, batch)
 
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
-        """Store a batch, count the rejections that were not stored, and wake the requests that wait for it."""
+        """Store a batch, or queue it again if its source is locked."""
         kept: set[UUID] = set()
         has_failed = True
         has_duplicate = any(waiting.rejection.duplicate for waiting in batch)
@@ -218,15 +221,19 @@ class RejectionKeeper:
             fields = {"count": len(batch), "detail": str(error)}
             logger.warning("rejections_not_kept", exc_info=bug, extra={"fields": fields})
         finally:
-            for waiting in batch:
-                if waiting.rejection.id not in kept:
-                    self._count_not_kept(source_id, waiting.rejection, has_failed=has_failed)
-                self._waiting_bytes[source_id] -= waiting.cost
-                self._total_waiting_bytes -= waiting.cost
-                waiting.has_failed = has_failed
-                waiting.is_done.set()
-            if not self._waiting_bytes[source_id]:
-                del self._waiting_bytes[source_id]
+            self._release(source_id, batch, kept, has_failed=has_failed)
+
+    def _release(self, source_id: UUID, batch: list[_Waiting], kept: set[UUID], *, has_failed: bool) -> None:
+        """Count the rejections that were not stored, free the batch's memory, and wake its requests."""
+        for waiting in batch:
+            if waiting.rejection.id not in kept:
+                self._count_not_kept(source_id, waiting.rejection, has_failed=has_failed)
+            self._waiting_bytes[source_id] -= waiting.cost
+            self._total_waiting_bytes -= waiting.cost
+            waiting.has_failed = has_failed
+            waiting.is_done.set()
+        if not self._waiting_bytes[source_id]:
+            del self._waiting_bytes[source_id]
 
     def _requeue(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> list[_Waiting]:
         """Queue a locked source's batch behind the other sources. Return the part that has waited too long instead."""
