@@ -39,6 +39,8 @@ def names(kind, count):
 
 async def blocks_read(harness, call):
     async with harness.database.connection() as connection:
+        # A session's first call also reads the catalogs, and the pool may return any session.
+        await connection.execute(f"begin; select {call}; rollback")
         plan = json.loads(await connection.fetchval(f"explain (analyze, buffers, format json) select {call}"))
     return plan[0]["Plan"]["Shared Hit Blocks"] + plan[0]["Plan"]["Shared Read Blocks"]
 
