@@ -53,6 +53,24 @@ async def test_a_count_that_grows_during_a_write_is_written_once():
     assert counts == [2, 1]
 
 
+async def test_a_count_that_is_being_written_at_shutdown_is_written_once():
+    counts, source, runtime = [], uuid4(), real_runtime()
+    is_committed, may_respond = asyncio.Event(), asyncio.Event()
+
+    async def write(activity):
+        counts.append(dict(activity)[source].count)
+        is_committed.set()
+        await may_respond.wait()
+        return set()
+
+    recorder = ActivityRecorder(SimpleNamespace(record_activity=write), runtime)
+    recorder.record(source, NotKept(1, runtime.now(), runtime.now()))
+    await is_committed.wait()
+    asyncio.get_running_loop().call_soon(may_respond.set)
+    await recorder.finish(DEADLINE)
+    assert counts == [1]
+
+
 async def test_activity_of_a_locked_source_is_written_later_even_at_shutdown():
     writes, locked, free, runtime = [], uuid4(), uuid4(), real_runtime()
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from contextlib import suppress
 from dataclasses import replace
 from uuid import UUID
 
@@ -33,6 +34,7 @@ class ActivityRecorder:
         self._runtime = runtime
         self._unwritten: dict[tuple[UUID, type], Activity] = {}  # One value for each source and kind of activity.
         self._writing: asyncio.Task[None] | None = None
+        self._write_lock = asyncio.Lock()
 
     def record(self, source_id: UUID, activity: Activity) -> None:
         """Replace the source's unwritten activity of this kind. Event types and counts accumulate instead."""
@@ -47,17 +49,22 @@ class ActivityRecorder:
 
     async def finish(self, timeout: float) -> None:
         """Stop the background task, and write the remaining activity within `timeout` seconds."""
+        deadline = self._runtime.monotonic() + timeout
         if self._writing is not None:
+            # Cancel between writes if possible. A canceled write may still commit, and would then count twice.
+            with suppress(TimeoutError):
+                async with asyncio.timeout(timeout / 2), self._write_lock:
+                    self._writing.cancel()
             await cancel_and_wait(self._writing)
         # Retry, because a write skips locked sources, and the canceled write may still hold its locks.
-        deadline = self._runtime.monotonic() + timeout
         while self._unwritten and await self._write(max(0.0, deadline - self._runtime.monotonic())):
             if self._unwritten:
                 await self._runtime.sleep(RETRY_SECONDS)
 
     async def _write_all(self) -> None:
         while self._unwritten:
-            await self._write()
+            async with self._write_lock:
+                await self._write()
             await self._runtime.sleep(INTERVAL_SECONDS)
 
     async def _write(self, timeout: float | None = None) -> bool:
