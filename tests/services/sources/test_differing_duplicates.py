@@ -3,6 +3,7 @@
 import asyncio
 import gzip
 import json
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from unittest.mock import AsyncMock
 
@@ -342,14 +343,42 @@ async def test_a_copy_that_arrives_during_a_failed_erasure_is_kept(harness, sour
     assert await causes(harness) == ["duplicate_differs"]
 
 
-async def test_a_retry_during_a_failed_erasure_keeps_the_copy(harness, source):
+@pytest.fixture
+async def still_differing(harness, source):
+    """Keep two duplicates, which a retry finds to be duplicates of another event."""
     await send_updates(harness, source, 1, 2, 3)
     await patch(harness, source, id_from="body:team")
     await send_updates(harness, source, 4)
+
+
+@pytest.mark.usefixtures("still_differing")
+async def test_a_retry_pauses_without_blocking_an_erasure(harness, source):
+    is_paused, may_continue, deps = asyncio.Event(), asyncio.Event(), harness.api.state.deps
+
+    async def pause(_seconds):
+        is_paused.set()
+        await may_continue.wait()
+
+    harness.api.state.deps = replace(deps, runtime=replace(deps.runtime, sleep=pause))
+    async with asyncio.timeout(DEADLINE), asyncio.TaskGroup() as tasks:
+        async with harness.database.transaction() as connection:
+            await connection.execute("select from journal for update")
+            retrying = tasks.create_task(retry(harness, source))
+            await is_paused.wait()
+            await connection.execute("select from rejections for update nowait")
+        may_continue.set()
+    assert retrying.result() == {"duplicates": 2}
+
+
+@pytest.mark.usefixtures("still_differing")
+async def test_a_retry_during_a_failed_erasure_keeps_the_copy(harness, source):
+    deps = harness.api.state.deps
+    harness.api.state.deps = replace(deps, rejection_retry_seconds=0)
     async with harness.database.transaction() as connection:
         await connection.execute("savepoint before; select from journal for update")
         assert (await harness.send("POST", f"{SOURCES}/{source['id']}/rejections/retry", {})).status == 503
         await connection.execute("rollback to before")
+    harness.api.state.deps = deps
     assert await retry(harness, source) == {"duplicates": 2}
     assert await causes(harness) == ["duplicate_differs"] * 2
 

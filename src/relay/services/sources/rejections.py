@@ -16,13 +16,14 @@ from relay.services.fields import PageQuery, Timestamp, id_schema
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel
 from relay.store.auth.credentials import NoSuchSource
+from relay.store.db.errors import StoreBusy
 from relay.store.sources.rejections import START, RejectionPosition, RejectionRow, count_differing_duplicates
 from relay.store.sources.source_rows import SourceRow
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, ProblemError
 
 _POSITIONS = paging.by_timestamp(RejectionPosition)
-_RATE_LIMIT_PAUSE_SECONDS = 0.5
+_PAUSE_SECONDS = 0.5
 
 
 class RejectionShown(ResponseModel):
@@ -102,6 +103,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
     """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up.
 
     If the tenant's rate limit applies to the source, the retry pauses whenever it reaches that limit.
+    It also pauses while an erasure holds a duplicate's first copy.
     """
     deps = ctx.deps
     source, pages = await _find_source(ctx, source_id), _paginator(source_id)
@@ -116,8 +118,13 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
         except ProblemError as error:
             if error.problem.code is not ErrorCode.RATE_LIMITED:
                 raise
-            await deps.runtime.sleep(_RATE_LIMIT_PAUSE_SECONDS)
+            await deps.runtime.sleep(_PAUSE_SECONDS)
             step = after, ()  # Stay at the same position, with no outcomes.
+        except StoreBusy:
+            await deps.runtime.sleep(_PAUSE_SECONDS)
+            if not results and deps.runtime.monotonic() >= deadline:
+                raise  # A client would follow an unchanged cursor for as long as the lock lasts.
+            step = after, ()
         if step is None:  # No rejection is left.
             break
         after, outcomes = step

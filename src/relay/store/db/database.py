@@ -451,12 +451,12 @@ def reject_canceled_wait(connection: Connection) -> Iterator[None]:
         raise errors.CommitUnconfirmed("the commit's wait for a synchronous standby was canceled")
 
 
-async def set_lock_timeout(connection: Connection) -> None:
-    """Limit lock waits in this transaction to 500 ms, after which statements raise `StoreBusy`.
+async def set_lock_timeout(connection: Connection, milliseconds: int = 500) -> None:
+    """Limit lock waits in this transaction, after which statements raise `StoreBusy`.
 
     The limit is short because other sessions queue behind a session that is waiting for an exclusive lock.
     """
-    await connection.execute("set local lock_timeout = '500ms'")
+    await connection.execute(f"set local lock_timeout = '{milliseconds}ms'")
 
 
 async def _check_session_settings(connection: Connection) -> None:

@@ -208,6 +208,7 @@ class RejectionStore:
 
         A differing duplicate is not passed until `id_from` changes, because its first copy's key may have expired.
         The row stays locked meanwhile. After a crash it is still there, so `verify` must be idempotent.
+        Raise `StoreBusy` if a duplicate's first copy is locked.
         """
         async with self._database.transaction() as connection:
             row = await on(connection).fetch_one("take_rejection", source.tenant, source.id, MAX_DAYS, *after)
@@ -221,7 +222,6 @@ class RejectionStore:
             first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
             repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
             results = await verify([RequestCopy(position.received_at, first), *repeats])
-            await set_lock_timeout(connection)  # An erasure may hold the first copy while it waits for this row.
             await _record_retry(connection, position.id, results)
         return position, [Retried.DUPLICATE if isinstance(result, DifferingDuplicate) else result for result in results]
 
@@ -254,6 +254,9 @@ async def _record_retry(connection: Connection, rejection_id: UUID, results: Res
     """Delete a retried rejection, unless it is still rejected or is now a differing duplicate."""
     causes = [str(result) for result in results if not isinstance(result, Retried | DifferingDuplicate)]
     duplicate = next((result for result in results if isinstance(result, DifferingDuplicate)), None)
+    if duplicate:
+        # Do not wait for the first copy. An erasure may hold it while it waits for this row, and would deadlock.
+        await set_lock_timeout(connection, milliseconds=1)
     if causes:
         await on(connection).execute("set_rejection_cause", rejection_id, shown_cause(causes))
     elif duplicate and await _lock_first_copy(connection, duplicate):
