@@ -83,8 +83,8 @@ def select_missed(hook: str, attempts: Iterable[Attempt], selection: Selection) 
     """Return a webhook's missed events, given its attempts from newest to oldest.
 
     The original attempt must be at or after `selection.since`. If redeliveries counted, an event that keeps failing
-    would be selected forever. After a restore, a successful redelivery stands for an older original, because Relay may
-    have lost it too.
+    would be selected forever. After a restore, a successful redelivery counts as an original, because the restore may
+    have lost the event that it delivered.
     """
     by_guid: defaultdict[str, list[Attempt]] = defaultdict(list)
     for attempt in attempts:

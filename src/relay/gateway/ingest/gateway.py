@@ -40,7 +40,8 @@ from relay.store.sources.sources import SourceStore
 from relay.web.auth.caller import CredentialCache
 from relay.web.middleware import route_by_path, route_by_prefix
 
-_COUNT_SECONDS = 1.0
+_ACTIVITY_RESERVE_SECONDS = 1.0
+"""The part of a drain that is left for writing the count of the rejections that were not kept."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,9 +125,9 @@ class Gateway:
         abandoned = await self.appender.drain(timeout)
         await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.vendors.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
-        # Leave time to write the count of the rejections that were not kept.
         remaining = max(0.0, deadline - self.runtime.monotonic())
-        await self.vendors.keeper.finish(remaining - min(_COUNT_SECONDS, remaining / 2))
+        reserve = min(_ACTIVITY_RESERVE_SECONDS, remaining / 2)
+        await self.vendors.keeper.finish(remaining - reserve)
         await self.vendors.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.producers.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned + self.vendors.outage_queue.abandoned_at_close

@@ -123,7 +123,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
         except StoreBusy:
             await deps.runtime.sleep(_PAUSE_SECONDS)
             if not results and deps.runtime.monotonic() >= deadline:
-                raise  # A client would follow an unchanged cursor for as long as the lock lasts.
+                raise  # If this call returned the same cursor, a client would loop for as long as the lock lasts.
             step = after, ()
         if step is None:  # No rejection is left.
             break

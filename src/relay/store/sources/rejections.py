@@ -97,11 +97,11 @@ class RejectionStore:
         async with disk_guard, self._database.transaction() as connection:
             await set_lock_timeout(connection)
             await on(connection).execute("lock_rejections", source_id)
-            # A duplicate goes with its erased first copy, so nobody should resend it. These locks come before the
-            # writes, because an erasure takes its locks in that order.
-            erased = {
-                new.id for new in rejections if new.duplicate and not await _lock_first_copy(connection, new.duplicate)
-            }
+            # Lock the first copies before writing any rejection, because an erasure takes its locks in that order.
+            erased = set()  # Duplicates of erased payloads. They are not losses, so the user must not resend them.
+            for rejection in rejections:
+                if rejection.duplicate and not await _lock_first_copy(connection, rejection.duplicate):
+                    erased.add(rejection.id)
             kept = set()
             (measured,) = await on(connection).fetch("measure_rejections", source_id)
             usage, fingerprints = Usage(**measured), set(measured["fingerprints"])
