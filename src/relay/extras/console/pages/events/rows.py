@@ -70,36 +70,34 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown], endpoin
     statuses = await visit.deps.statuses.summarize(tenants, by_id)
     waiting = [receipt_id for receipt_id, status in statuses.items() if _is_waiting(status)]
     limits = await visit.deps.statuses.blocking_limits(tenants, waiting)
-    settled = {
-        receipt_id: by_id[receipt_id].type
-        for receipt_id, status in statuses.items()
-        if not endpoint and _would_report_skip(by_id[receipt_id], status)
-    }
-    skipping = await visit.deps.statuses.skipping(tenants, settled)
-    badges = {
-        receipt_id: _row_status(by_id[receipt_id], status, limits.get(receipt_id, ()), endpoint)
-        for receipt_id, status in statuses.items()
-    }
+    possible_skips = {}
+    for receipt_id, status in statuses.items():
+        if not endpoint and _would_report_skip(by_id[receipt_id], status):
+            possible_skips[receipt_id] = by_id[receipt_id].type
+    skipping = await visit.deps.statuses.skipping(tenants, possible_skips)
     preview_lines = previews(await get_payload_starts(visit.client, by_id, PREVIEW_BYTES))
     customers = tenants - {visit.caller.tenant}
     labels = await label_tenants(visit.organization_client, customers) if customers else {}
-    return [
-        EventRow(
+    rows = []
+    for receipt_id, receipt in by_id.items():
+        if receipt_id not in statuses:
+            continue
+        badge = _row_status(receipt, statuses[receipt_id], limits.get(receipt_id, ()), endpoint)
+        row = EventRow(
             receipt_id=receipt.receipt_id,
             event_id=receipt.event_id,
             type=receipt.type,
             source=receipt.source,
             customer=labels.get(receipt.tenant),
             received_at=receipt.received_at,
-            status=wording.SKIPPED if receipt_id in skipping else badges[receipt_id],
+            status=wording.SKIPPED if receipt_id in skipping else badge,
             progress=_progress(statuses[receipt_id]),
             preview=preview_lines.get(receipt_id),
             is_test=receipt.test,
             match=receipt.match,
         )
-        for receipt_id, receipt in by_id.items()
-        if receipt_id in statuses
-    ]
+        rows.append(row)
+    return rows
 
 
 def _is_waiting(status: EventStatus) -> bool:
