@@ -72,19 +72,12 @@ where e.tenant = $1 and e.removed_at is null and e.source = any ($2::text[]);
 -- parameters: tenant, before_id, limit, state, search_text, source
 -- index: endpoints_page
 -- Return a page of a tenant's endpoints, newest first, filtered by state, search text and source.
--- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
+-- A null state matches all states.
 -- With `tenant = $tenant`, PostgreSQL 15 takes the order from the primary key, and reads every tenant's endpoints.
 select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant between $tenant and $tenant and e.id < $before_id and e.removed_at is null
   and ($state::text is null or e.status::text = $state)
-  and ($search_text::text is null
-       or case when (select octet_length($search_text::text) = length($search_text))
-               then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"),
-                           (select lower($search_text)))
-               else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')),
-                           (select lower($search_text))) end > 0
-       or (select starts_with($search_text, 'ep_'))
-          and starts_with('ep_' || replace(e.id::text, '-', ''), $search_text))
+  -- include: endpoint_search
   and ($source::text is null or e.source = $source)
 order by e.tenant desc, e.id desc limit $limit;
 
@@ -97,14 +90,7 @@ select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from 
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($organization::text is null or $organization in (t.id, t.parent)) and t.removed_at is null
   and e.id < $before_id and case when e.removed_at is null then $state::text is null or e.status::text = $state end
-  and ($search_text::text is null
-       or case when (select octet_length($search_text::text) = length($search_text))
-               then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"),
-                           (select lower($search_text)))
-               else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')),
-                           (select lower($search_text))) end > 0
-       or (select starts_with($search_text, 'ep_'))
-          and starts_with('ep_' || replace(e.id::text, '-', ''), $search_text))
+  -- include: endpoint_search
   and ($source::text is null or e.source = $source)
 order by e.id desc limit $limit;
 
