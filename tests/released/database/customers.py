@@ -2,7 +2,7 @@
 
 from tests.released.database.calls import bearer, request, send
 from tests.released.database.receiver import AWS_KEY_ID, AWS_SECRET_KEY
-from tests.released.database.scenario import encode
+from tests.released.database.scenario import SLACK_TOKEN, encode
 from tests.released.database.scheduling import SOON, time_in
 
 ORGANIZATION = {"Relay-Tenant": "acct_saas"}
@@ -15,6 +15,7 @@ class Customers:
     def __init__(self, scenario):
         self.scenario = scenario
         portal = {"name": "SaaS", "color": "#4f46e5", "frame_ancestors": ["https://app.example.com"]}
+        portal |= {"home_url": "https://app.example.com/webhooks", "transports": ["slack"]}
         tenant = {"id": ORGANIZATION["Relay-Tenant"], "name": "SaaS", "kind": "organization", "portal": portal}
         defaults = {"timeout_seconds": 60, "breaker_holds": "all", "http_version": "1.1"}
         scenario.call("POST", "/v1/tenants", tenant | {"endpoint_defaults": defaults})
@@ -47,6 +48,7 @@ class Customers:
         scenario.post("user.updated", headers=self.shop | {"Relay-Subject": "grace"})
         erase = request("POST", "/v1/erasures", self.admin | self.shop, b'{"subject": "grace"}')
         scenario.check("actions", "erase an old subject", erase, 202, status="done", count=1)
+        self._chat()
         self._svix_backlog()
         self._running_erasure()
         self._running_deletion()
@@ -67,6 +69,16 @@ class Customers:
         form, code = {"Content-Type": "application/x-www-form-urlencoded"}, full["url"].partition("#")[2]
         sign_in = request("POST", f"/portal/{ORGANIZATION['Relay-Tenant']}/sign-in", form, f"code={code}".encode())
         scenario.check("actions", "open a portal link", sign_in, 200)
+
+    def _chat(self):
+        """Let a customer add a chat in a portal session, which also uses the customer's quota for new chats."""
+        scenario, customer = self.scenario, self._customer("chatting")
+        session = bearer(self._call("POST", "/v1/tenants/chatting/portal-sessions", {})["token"])
+        scenario.call("POST", "/v1/endpoints", {"url": "slack://T0123/B0246", "secret": SLACK_TOKEN}, session)
+        scenario.tenants.append(customer)
+        scenario.expect_outcome(scenario.post("user.updated", b'{"text": "customer-message"}', customer), "delivered")
+        message = {"path": f"/services/T0123/B0246/{SLACK_TOKEN}", "contains": ["customer-message"]}
+        scenario.checks["chat_messages"].append(message)
 
     def _keys(self):
         scenario = self.scenario

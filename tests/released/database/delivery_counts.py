@@ -4,6 +4,7 @@ import asyncio
 from datetime import UTC, datetime, timedelta
 
 from tests.released.database.customers import ORGANIZATION
+from tests.released.database.scenario import DISTANT_RETRY
 
 _COUNT_HOURS = """
 select count_hour(h.hour, (select c.counted_at from counted_hours c where c.hour = h.hour))
@@ -21,7 +22,11 @@ class DeliveryCounts:
         self.started = datetime.now(UTC)
 
     def write_history(self):
-        """Write nothing, because the counts should include the backlog."""
+        """Cancel a delivery that has failed, so that it counts as failed."""
+        scenario = self.scenario
+        event = scenario.event_for("abandoned", 503, DISTANT_RETRY, waiting_for="retry")
+        (delivery,) = scenario.receipt(event)["deliveries"]
+        scenario.call("POST", f"/v1/deliveries/{delivery['id']}/cancel")
 
     def write_backlog(self):
         assert all(is_counted for (is_counted,) in asyncio.run(self.relay.fetch(_COUNT_HOURS, self.started)))

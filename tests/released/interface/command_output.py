@@ -71,6 +71,7 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _repairs,
         _catch_up,
         _delivery_counts,
+        _erased_mentions,
         _backups,
     ):
         steps(recorder)
@@ -422,6 +423,19 @@ def _delivery_counts(cli: _Recorder) -> None:
     command = "deliveries count --since 7d --tenant acct_counted"
     program.wait_for("the first counts", lambda: cli.run_unrecorded(command).exit_code == 0, interval=1)
     cli.run(command)
+
+
+def _erased_mentions(cli: _Recorder) -> None:
+    """One event is erased, one has a longer ID, and one is kept for a paused endpoint."""
+    relay = cli.relay
+    endpoint = relay.add_endpoint("mentioning", "/mentioning")
+    for user in ("user_4711", "user_47110"):
+        accepted = relay.call("POST", "/v1/events", json={"type": "mentioning", "user": user})
+        relay.wait_for_status(accepted["deliveries"][0]["id"], "delivered")
+    relay.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    relay.call("POST", "/v1/events", json={"type": "mentioning", "user": "user_4711"})
+    cli.run("events erase --search user_4711 --yes")
+    cli.run("events erase --search user_4712 --yes")
 
 
 def _database(cli: _Recorder) -> None:
