@@ -52,6 +52,12 @@ def test_a_form_is_decoded():
     assert not SearchText("ZÜRI").has_folded_words(payload, in_form=True)
 
 
+def test_a_form_can_mix_windows_1252_and_utf8():
+    payload = b"name=J%FCrgen+%8Aimek&city=Z%C3%BCrich"
+    for text in ("Jürgen Šimek", "Zürich"):
+        assert SearchText(text.upper()).find("payload", payload, in_form=True).text == text
+
+
 @pytest.mark.parametrize(("payload", "after", "whole"), [(b"421 42!", "!", True), (b"421 x42", "1 x42", False)])
 def test_an_occurrence_that_stands_alone_is_preferred(payload, after, whole):
     found = SearchText("42").find("payload", payload)

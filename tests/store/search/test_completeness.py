@@ -75,6 +75,16 @@ async def test_search_never_misses(harness, seed):
         assert sorted(found) == sorted(expected), text
 
 
+@pytest.mark.parametrize("name", ["Jürgen Šimek", "Straße 5 €", "D\N{RIGHT SINGLE QUOTATION MARK}Œuvre"])
+async def test_search_finds_a_form_in_windows_1252(harness, name):
+    forms = [f"name={quote_plus(name, encoding='cp1252')}".encode(), f"name={name}".encode("cp1252"), b"name=other"]
+    await store(harness, *(event_at(second, form, content_type=FORM) for second, form in enumerate(forms)))
+    await build_index(harness)
+    for text in (name, name.upper()):
+        found = [each for page in await pages(harness, text, limits=SearchLimits(600, (6,))) for each in page]
+        assert sorted(found) == ["#0", "#1"]
+
+
 def escape_one(rng, value):
     """Write a JSON string in which only one character is a code point, so that no other escape lets it pass."""
     at = rng.randrange(len(value))

@@ -19,6 +19,9 @@ import msgspec
 
 T = TypeVar("T")
 
+WINDOWS_1252 = "".join(bytes([code]).decode("cp1252", "ignore") or chr(code) for code in range(256))
+"""The character of each byte in a form that is not UTF-8. The five unassigned bytes stay as in Latin-1."""
+
 _PART_BYTES = 64 * 1024
 
 # These match the four hex digits of an escape. They assume that the text has no escaped backslashes.

@@ -11,6 +11,8 @@ import re
 import unicodedata
 from urllib.parse import unquote_to_bytes
 
+from relay.domain.events.unicode import WINDOWS_1252
+
 WHITESPACE = " \t\n\r\v\f"
 
 DOT_ABOVE = "\u0307"
@@ -30,6 +32,9 @@ Each form has one group, for its hexadecimal digits. An escaped backslash is mat
 not mistaken for the start of an escape.
 """
 
+_INVALID_BYTES = {0xDC00 + byte: WINDOWS_1252[byte] for byte in range(128, 256)}
+"""Reads the bytes that `surrogateescape` could not decode as Windows-1252."""
+
 _parse_json = json.JSONDecoder(strict=False).decode
 
 
@@ -45,7 +50,7 @@ def decodings(data: bytes, *, in_form: bool) -> list[str]:
     """Return the data as text, and again after each step of decoding: the form, JSON, and JSON within JSON strings."""
     texts = [data.decode(errors="surrogateescape")]
     if in_form:
-        texts.append(decode_form(data).decode(errors="surrogateescape"))
+        texts.append(decode_form(data).decode(errors="surrogateescape").translate(_INVALID_BYTES))
     text = texts[-1]
     if "\\" in text:
         texts.append(_unescape(text))

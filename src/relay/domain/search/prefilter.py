@@ -17,6 +17,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import cache, lru_cache
 from typing import NamedTuple
 
+from relay.domain.events.unicode import WINDOWS_1252
 from relay.domain.search.folding import DOT_ABOVE, SAME_LETTERS, WHITESPACE, fold_case
 
 _PIECE_LENGTH = 8
@@ -185,21 +186,24 @@ def _originals() -> Mapping[str, list[tuple[str, str, str]]]:
 def _any_character(characters: str, in_form: bool) -> str:
     """Return a regular expression for any one of the characters, either as itself or as a JSON escape.
 
-    An escape may have several backslashes, because JSON within a JSON string doubles them.
+    An escape may have several backslashes, because JSON within a JSON string doubles them. A form may also be in
+    Windows-1252.
     """
 
     def literal(text: str) -> str:
         return "".join(_byte(byte, in_form=in_form) for byte in text.encode())
 
     backslashes = "(?:" + literal("\\") + ")+"
-    escapes = []
+    spellings, escapes = [*map(literal, characters)], []
     for character in characters:
+        if in_form and character in WINDOWS_1252:
+            spellings.append(_byte(WINDOWS_1252.index(character), in_form=True))
         # Each escape is built without its leading backslash, which the last line adds.
         units = character.encode("utf-16-be").hex(" ", 2).split()
         escapes.append(backslashes.join(literal(f"u{unit}") for unit in units))
         if character in _SHORT_ESCAPES:
             escapes.append(literal(json.dumps(character)[-2]))  # For example, the `n` of `"\n"`.
-    return _either([*map(literal, characters), backslashes + _either(escapes)])
+    return _either([*spellings, backslashes + _either(escapes)])
 
 
 def _byte(value: int, *, in_form: bool) -> str:

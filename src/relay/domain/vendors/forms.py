@@ -18,7 +18,7 @@ import msgspec
 
 from relay.domain.events.readable_json import is_json
 from relay.domain.events.type_from import TypeField
-from relay.domain.events.unicode import find_invalid_utf8
+from relay.domain.events.unicode import WINDOWS_1252, find_invalid_utf8
 from relay.domain.transformations.body import CHARSET, KNOWN_CHARSET
 from relay.domain.vendors.request import MAX_FIELD_BYTES, MAX_FORM_FIELDS, Place, VendorRequest, parse_form
 
@@ -37,8 +37,6 @@ _NOT_CONTROL = bytes(range(32, 256)) + b"\b\t\n\f\r"
 
 # Senders that declare one of these often send Windows-1252, as browsers do.
 _UNRELIABLE_CHARSET = re.compile(r"utf.*|.*ascii|latin-?1|iso-8859-1")
-# The character of each byte. The five unassigned bytes stay as in Latin-1.
-_WINDOWS_1252 = "".join(bytes([code]).decode("cp1252", "ignore") or chr(code) for code in range(256))
 
 _Value = bytes | dict[str, str | bytes | None]
 """A field's undecoded text, or a file with the keys `filename`, `content_type` and `base64` (its raw content)."""
@@ -210,7 +208,7 @@ def form_text(value: bytes, charset: str = "cp1252") -> str:
     for attempt in ("utf-8", charset):
         with suppress(UnicodeDecodeError):
             return value.decode(attempt)
-    return charmap_decode(value, "strict", _WINDOWS_1252)[0]
+    return charmap_decode(value, "strict", WINDOWS_1252)[0]
 
 
 def _as_utf8(value: bytes, charset: str) -> bytes:
