@@ -44,7 +44,7 @@ def in_tenant(command: str, tenant: str) -> str:
     names = {word.partition("=")[0] for word in words[:end_of_options]}
     if _OUTSIDE_TENANTS.match(command) or names & {"--tenant", "--customer", "--local", "--help"}:
         return command
-    if tenant == ALL_TENANTS and {"create", "send"}.intersection(words[:3]):
+    if tenant == ALL_TENANTS and {"create", "send", "sources"}.intersection(words[:3]):
         return command
     words.insert(end_of_options, tenant_option(tenant))
     return " ".join(words)

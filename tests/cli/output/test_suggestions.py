@@ -68,6 +68,7 @@ def test_verbatim_note_is_unchanged():
         ("`relay send 'a  -- `--tenant'`", "-c", "`relay send 'a  -- `--tenant' --tenant=-c`"),
         ("Ada's `relay top` and customers' keys", "c", "Ada's `relay top --tenant c` and customers' keys"),
         ("`relay dlq list`, `relay send x`", "*", "`relay dlq list --tenant '*'`, `relay send x`"),
+        ("`relay sources rejections x`", "*", "`relay sources rejections x`"),
     ],
 )
 def test_option_is_placed_and_quoted(message, tenant, expected):
