@@ -55,12 +55,6 @@ class ErasureQuery(BaseModel):
     )
 
 
-class PayloadErasureQuery(BaseModel):
-    """The condition for erasing a payload."""
-
-    if_closed: bool = Field(False, description="Return 412 instead if the receipt is open or has kept duplicates.")
-
-
 class ErasureShown(ResponseModel):
     """The progress of an erasure."""
 

@@ -197,7 +197,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",
-        "`If-Match` does not match the endpoint's current `ETag`, or `if_closed` found undelivered events. "
+        "`If-Match` does not match the endpoint's current `ETag`, or `if-closed` found undelivered events. "
         "Nothing was changed. Fetch the resource again.",
     ),
     ErrorCode.PAYLOAD_TOO_LARGE: ErrorKind(

@@ -130,6 +130,12 @@ async def payload_case(harness: Harness) -> Change:
     return Change(f"/v1/receipts/{receipt}/payload", "payload.erase", receipt)
 
 
+async def closed_payload_case(harness: Harness) -> Change:
+    await harness.send("PATCH", "/v1/tenants/acct_default", {"unrouted": "close"})
+    receipt = (await harness.post_event())["receipt_id"]
+    return Change(f"/v1/receipts/{receipt}/payload/if-closed", "payload.erase", receipt)
+
+
 async def replay_case(harness: Harness) -> Change:
     return Change(f"{ENDPOINTS}/{await create_endpoint(harness)}/replays", "replay.create", None, REPLAY)
 
@@ -222,6 +228,7 @@ CASES: dict[tuple[str, str], Case] = {
     ("PATCH", "/v1/event-types/{type:path}"): event_type_change_case,
     ("DELETE", "/v1/event-types/{type:path}"): event_type_removal_case,
     ("DELETE", "/v1/receipts/{id}/payload"): payload_case,
+    ("DELETE", "/v1/receipts/{id}/payload/if-closed"): closed_payload_case,
     ("POST", "/v1/erasures"): plain_case("/v1/erasures", "erasure.create", None, {"subject": "user-7"}),
     ("POST", "/v1/endpoints/{id}/replays"): replay_case,
     ("DELETE", "/v1/replays/{id}"): replay_cancel_case,

@@ -51,6 +51,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "list_excluded_endpoints": ("receipt", None),
     "get_payload": ("receipt", None),
     "erase_payload": ("receipt", None),
+    "erase_payload_if_closed": ("receipt", None),
     "get_erasure": ("erasure", None),
     "acknowledge": ("receipt", {"consumer": "ours"}),
     "redrive_receipt": ("receipt", {}),

@@ -73,7 +73,7 @@ def erase_mentions(relay: ApiClient, streams: Streams, text: str, *, yes: bool) 
     if kept:
         raise CommandFailed(
             f"Matches kept: {len(kept):,}. Check each. Repeat this once it and its duplicates are delivered, "
-            "or erase it by its receipt ID, which discards them."
+            "or erase it by its receipt ID, which discards its undelivered deliveries."
         )
 
 
@@ -112,13 +112,14 @@ def _erase_if_closed(relay: ApiClient, event: ReceiptShown) -> str:
     """Erase an event, unless a resend has reopened it or it has kept duplicates. Return the action that was taken."""
     with relay.acting_in(event["tenant"]):
         try:
-            relay.call("DELETE", f"{PATH}/{event['receipt_id']}/payload?if_closed=true")
+            relay.call("DELETE", f"{PATH}/{event['receipt_id']}/payload/if-closed")
         except ApiError as error:
-            if error.is_not_found:
-                return "gone"
-            if error.status == HTTPStatus.PRECONDITION_FAILED:
-                return "open" if _action_for_state(relay, event["receipt_id"]) == "open" else "duplicates"
-            raise
+            if not error.is_not_found and error.status != HTTPStatus.PRECONDITION_FAILED:
+                raise
+            action = _action_for_state(relay, event["receipt_id"])
+            if action != "gone" and error.is_not_found:  # The event exists, so the route does not.
+                raise CommandFailed("A gateway is too old to erase by search. Upgrade every gateway.") from error
+            return action if action in ("gone", "open") else "duplicates"
     return "erase"
 
 

@@ -171,7 +171,9 @@ SECTIONS = (
         former_anchor="config",
     ),
     Section(
-        "Erasures", "Erase payloads, one at a time or by subject.", ("erase_payload", "create_erasure", "get_erasure")
+        "Erasures",
+        "Erase payloads, one at a time or by subject.",
+        ("erase_payload", "erase_payload_if_closed", "create_erasure", "get_erasure"),
     ),
     Section("Audit log", "See who changed what.", ("list_audit",)),
     Section("Health", "Monitor Relay itself.", ("read_signals", "healthz", "readyz", "metrics")),

@@ -8,29 +8,36 @@ from fastapi import Query, Response
 
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, ErasureId, ReceiptId, Router
 from relay.services import erasure
-from relay.services.erasure import ErasureNew, ErasureQuery, ErasureShown, PayloadErasureQuery
+from relay.services.erasure import ErasureNew, ErasureQuery, ErasureShown
 from relay.web.problems import ErrorCode
 
 router = Router("erasures")
 
 
 @router.operation(
-    "erase_payload",
-    "DELETE /receipts/{id}/payload",
-    erasure.erase_payload.permission,
-    ErrorCode.NOT_FOUND,
-    ErrorCode.BAD_FILTER,
-    ErrorCode.PRECONDITION_FAILED,
-    status=204,
+    "erase_payload", "DELETE /receipts/{id}/payload", erasure.erase_payload.permission, ErrorCode.NOT_FOUND, status=204
 )
-async def erase_payload(
-    client: ApiClient, receipt_id: ReceiptId, params: Annotated[PayloadErasureQuery, Query()]
-) -> Response:
+async def erase_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
     """Erase an event's payload. This also erases its forwarded headers and the endpoints' stored responses.
 
     Undelivered deliveries are discarded with the reason `erased`. The receipt remains. This cannot be undone.
     """
-    await erasure.erase_payload(client, receipt_id, if_closed=params.if_closed)
+    await erasure.erase_payload(client, receipt_id)
+    return Response(status_code=204)
+
+
+# The condition has its own route, because the route above ignores an unknown or misspelled parameter.
+@router.operation(
+    "erase_payload_if_closed",
+    "DELETE /receipts/{id}/payload/if-closed",
+    erasure.erase_payload.permission,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.PRECONDITION_FAILED,
+    status=204,
+)
+async def erase_payload_if_closed(client: ApiClient, receipt_id: ReceiptId) -> Response:
+    """Erase a closed event's payload. An open receipt or a kept duplicate causes 412."""
+    await erasure.erase_payload(client, receipt_id, if_closed=True)
     return Response(status_code=204)
 
 
