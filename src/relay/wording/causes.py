@@ -66,7 +66,7 @@ ALLOW_OWN_HOST = (
 _STATES = {
     # Dead letters.
     "permanent_failure": Cause("Rejected by the endpoint", Remedy.RESEND,
-        operator="The endpoint does not accept it.",
+        operator="The endpoint rejected it.",
         customer="This failure is not temporary, so we will not retry the event."),
     "exhausted": Cause("Ran out of attempts", Remedy.RESEND,
         operator="It ran out of retries.",
