@@ -156,7 +156,7 @@ async def test_focused_element_is_visible_and_outlined(visitor: Visitor) -> None
         await page.keyboard.press("Tab")
         focused = page.locator(":focus")
         await expect(focused).to_be_in_viewport()
-        assert await focused.evaluate("each => getComputedStyle(each).outlineStyle") == "solid"
+        await expect(focused).to_have_css("outline-style", "solid")
 
 
 @pytest.mark.slow
