@@ -79,6 +79,7 @@ PORTAL = {
     "frame_ancestors": ["https://example.com"],
     "transports": ["sqs"],
     "transformations": True,
+    "home_url": "https://example.com/webhooks",
 }
 
 
