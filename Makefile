@@ -216,6 +216,10 @@ fuzz: $(VENV)/.fuzz  ## Fuzz Relay's parsers for ten minutes; FUZZ_SECONDS=60 is
 version: | $(BIN)/python  ## Set the version everywhere, such as VERSION=1.2.0
 	@$(BIN)/python -m scripts.set_version '$(VERSION)'
 
+.PHONY: next-version
+next-version: $(RUNTIME)  ## Start the next development version, on a released commit
+	@$(BIN)/python -m scripts.start_version
+
 .PHONY: record-release
 record-release: $(DEV) .tools/npm .tools/typescript  ## Record this version's interface and a sample database in tests/released
 	@PYTHONPATH=clients/python/src $(BIN)/python -m scripts.record_release

@@ -1,16 +1,14 @@
 """Copy the SQL functions that the unfrozen migrations name to `migrations/frozen_functions/`.
 
-Run `python -m scripts.freeze_functions` on a release's code, before you change a function or add a migration.
+`make next-version` calls it on a release's code, before any function changes.
 """
 
 from __future__ import annotations
 
-import hashlib
 from pathlib import Path
 
 from relay.store.db.migrate import migrations
 from relay.store.db.migrate.functions import declared_functions, frozen_functions, function_sources
-from relay.store.db.statements import STORE_DIRECTORY
 
 
 def freeze(directory: Path) -> Path:
@@ -26,8 +24,3 @@ def freeze(directory: Path) -> Path:
     path = directory / f"{last:04}.sql"
     path.write_text("\n".join([header, *(declared[name] for name in sorted(declared))]), encoding="utf-8")
     return path
-
-
-if __name__ == "__main__":
-    written = freeze(STORE_DIRECTORY / "migrations" / "frozen_functions")
-    print(written.name, hashlib.sha256(written.read_bytes()).hexdigest())

@@ -11,9 +11,11 @@ from pathlib import Path
 
 from relay import __version__
 from tests.released import interface
+from tests.released.chores import open_chores
 from tests.released.database import recorder
 
-RELEASES = Path(__file__).resolve().parents[1] / "tests" / "released"
+ROOT = Path(__file__).resolve().parents[1]
+RELEASES = ROOT / "tests" / "released"
 
 
 def main() -> None:
@@ -23,6 +25,8 @@ def main() -> None:
     target = RELEASES / __version__
     if target.exists():
         sys.exit(f"Relay {__version__} is already recorded in {target}. Raise the version to record a new release.")
+    if chores := open_chores(ROOT, __version__):
+        sys.exit("\n".join([f"Relay {__version__} is not ready to be released:", *chores]))
     # Record elsewhere first, so that a failure does not leave an incomplete release behind.
     with tempfile.TemporaryDirectory() as temporary:
         staging = Path(temporary) / __version__

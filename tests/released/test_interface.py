@@ -10,7 +10,9 @@ from tests.released.versions import RELEASES
 from tests.support.releases import ROOT, THIS_RELEASE
 
 SNAPSHOT = read_snapshot(RELEASES[0])
-UPGRADE_PAGE = (ROOT / f"docs/releases/{THIS_RELEASE}.md").read_text(encoding="utf-8")
+PAGE_PATH = ROOT / f"docs/releases/{THIS_RELEASE}.md"
+# A version in development needs its page only for a break.
+UPGRADE_PAGE = PAGE_PATH.read_text(encoding="utf-8") if PAGE_PATH.exists() else ""
 
 
 def changes_to(current: dict[str, Facts]) -> list[str]:

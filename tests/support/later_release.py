@@ -6,6 +6,7 @@ from pathlib import Path
 from relay.store.db.database import Database
 from relay.store.db.migrate import Migration, migrate, migrations
 from relay.store.db.migrate.functions import function_sources
+from tests.support.releases import THIS_RELEASE
 
 GUIDE = (Path(__file__).parents[2] / "docs/internals/migrations.md").read_text()
 
@@ -15,6 +16,7 @@ create table moods (id integer primary key);
 alter table endpoints add mood mood;
 """
 UNSAFE = re.search(r"```sql\n(-- functions: [^`]*require_release[^`]*)```", GUIDE)[1]
+LATER = re.search(r"require_release\('([\d.]+)'", UNSAFE)[1]
 MARK = "-- Changed by the later release.\n"
 
 
@@ -23,8 +25,10 @@ def later_files(*scripts):
     own, functions = migrations(), dict(function_sources())
     added = [Migration(number, f"{number:04}_later", sql) for number, sql in enumerate(scripts, len(own) + 1)]
     case = "select case p_release"
-    functions["release_schema"] = functions["release_schema"].replace(case, f"{case} when '0.13.0' then {len(own) + 1}")
-    functions["passes_upgrade_fence"] = functions["passes_upgrade_fence"].replace("'0.12.0'", "'0.13.0'")
+    functions["release_schema"] = functions["release_schema"].replace(
+        case, f"{case} when '{LATER}' then {len(own) + 1}"
+    )
+    functions["passes_upgrade_fence"] = functions["passes_upgrade_fence"].replace(THIS_RELEASE, LATER)
     functions["parked_at"] += MARK
     return {"bundled": [*own, *added], "functions": functions}
 

@@ -37,11 +37,13 @@ RELEASES = [
     Release("0.9.0", "544bb0ebf44e0799d7cc2e389eb90ecbc1e85b4f", 214),
     Release("0.10.0", "e5dfc6d79866d1ed4d9fbc7635a5f2a4037bc98a", 220),
     Release("0.11.0", "93cff041e422a80ad2722a142d719a4909d1477e", 227),
+    Release("0.12.0", "daf35b14a7974faaa65517fa7ef0fbc0b4a37b01", 248),
 ]
 PREVIOUS = RELEASES[-1]
 # The last release whose tutorial built a server step by step.
 HAND_BUILT = next(release for release in RELEASES if release.version == "0.7.0")
 THIS_RELEASE = __version__.partition(".dev")[0]
+IS_IN_DEVELOPMENT = __version__ != THIS_RELEASE
 
 
 class ReleasedCode:

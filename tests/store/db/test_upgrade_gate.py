@@ -19,7 +19,7 @@ from relay.store.db.upgrade_gate import (
     SCHEMA_SETTING,
     schema_number,
 )
-from tests.released.versions import parse_version
+from tests.released.chores import SHIM_MARKER
 from tests.support.gates import gate
 from tests.support.installation import eventually
 from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE
@@ -29,7 +29,6 @@ FEATURES = function_sources()["gated_features"]
 READ = "select count(*) from endpoints"
 FENCE = "select oldest_schema from upgrade_fence"
 SCHEMAS = {each.version: each.schema for each in RELEASES}
-SHIM_MARKER = re.compile(r"Remove in (\d+\.\d+\.\d+)")
 RELAY_SETTINGS = {
     "plan_cache_mode": "force_generic_plan",
     "enable_seqscan": "off",
@@ -172,8 +171,10 @@ async def test_releases_before_the_previous_one_are_fenced_out_from_the_start(ha
         assert await previous.fetchval(READ) == 0
 
 
-async def test_gates_are_for_this_version_and_are_off_by_default(harness):
-    assert await harness.sql("select feature from gated_features(null, null) where release <> $1", THIS_RELEASE) == []
+async def test_gates_name_known_releases_and_are_off_by_default(harness):
+    assert (
+        await harness.sql("select feature from gated_features(null, null) where release_schema(release) is null") == []
+    )
     gated = await harness.sql("select tgrelid::regclass::text from pg_trigger where tgname = 'gated_features'")
     assert {table for (table,) in gated} == {"endpoints", "tenants", "keys", "sources", "schemas", "audit"}
     for table, conditions in re.findall(r"if t = '(\w+)'(.*?)end if;", FEATURES, re.DOTALL):
@@ -183,17 +184,6 @@ async def test_gates_are_for_this_version_and_are_off_by_default(harness):
     await harness.add_endpoints(1)
     await TenantStore(harness.database).create("acct_plain", TenantConfig("Plain"))
     assert await harness.value(FENCE) == PREVIOUS.schema
-
-
-def test_no_shim_outlives_the_release_that_it_names():
-    """The marker is described in `docs/internals/migrations.md`."""
-    overdue = []
-    for path in (ROOT / "src").rglob("*"):
-        if path.suffix in (".py", ".sql") and "migrations" not in path.parts:
-            versions = SHIM_MARKER.findall(path.read_text(encoding="utf-8"))
-            if any(parse_version(version) <= parse_version(THIS_RELEASE) for version in versions):
-                overdue.append(path.name)
-    assert overdue == []
 
 
 def test_every_function_for_the_previous_release_has_an_end():
