@@ -52,9 +52,6 @@ CANCELED_BY_SCRIPT = "canceled_by_script"
 DISABLED_BY_RELAY = "disabled_by_relay"
 DISABLED_BY_USER = "disabled_by_user"
 
-# Remove in 0.13.0.
-CANCELING_ENDS_ROLLBACK = "After the first cancellation, this installation cannot roll back to Relay 0.11.0."
-
 _CHAT_SCHEMES = ("slack://", "discord://", "telegram://")
 # The prefixes of the errors that come from the network or the receiving server.
 _ON_THE_WAY = ("http_", "dns_", "connect_", "tls_", "refused_", "reset", "protocol", "silence_timeout", "total_timeout")

@@ -245,14 +245,3 @@ async def test_retention_waits_for_a_day(harness, case, hours, is_kept):
     )
 
     assert tuple(row) == (is_kept, is_kept)
-
-
-async def test_only_a_cancellation_ends_the_rollback(harness):
-    event = await harness.post_event()
-    fence = "select to_jsonb(f)::text from upgrade_fence f"
-    before = await harness.sql(fence)
-    await change(harness, "cancel", event, dry_run=True)
-    await change(harness, "uncancel", event)
-    assert await harness.sql(fence) == before
-    await change(harness, "cancel", event)
-    assert await harness.sql(fence) != before

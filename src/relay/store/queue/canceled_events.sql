@@ -12,12 +12,6 @@ where r.void_at is null
        or $with_customers::boolean and (select t.parent from tenants t where t.id = r.tenant) = $tenant)
 order by r.tenant, r.id;
 
--- name: require_canceling
--- parameters:
--- index:
--- 0.11.0 would resend a canceled event. Remove in 0.13.0.
-select require_release('0.12.0', 'canceling events');
-
 -- name: lock_chosen_events
 -- parameters: receipts uuid[]
 -- index:

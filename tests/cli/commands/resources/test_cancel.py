@@ -25,8 +25,8 @@ def test_period_covers_the_customers_newest_first(acme):
     wrong = post(acme, ada, *range(MAX_CANCELED_AT_ONCE)) + post(acme, ada, 0) + post(acme, bo, 1)
     post(acme, bo, 2, event_type="order.paid")
     selection = "--since 1h --type 'invoice.*'"
-    preview, notes = acme.run(f"events cancel {selection} --dry-run")
-    assert (preview["count"], canceled(acme), "0.11.0" in notes) == (len(wrong), set(), True)
+    preview, _ = acme.run(f"events cancel {selection} --dry-run")
+    assert (preview["count"], canceled(acme)) == (len(wrong), set())
 
     result, _ = acme.run(f"events cancel {selection} --yes")
 

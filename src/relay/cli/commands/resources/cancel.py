@@ -23,7 +23,6 @@ from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
 from relay.domain.events.receipt import MAX_CANCELED_AT_ONCE
 from relay.domain.plurals import inflect
-from relay.wording.causes import CANCELING_ENDS_ROLLBACK
 
 if TYPE_CHECKING:
     from relay.api_responses import Arrival, ReceiptsChanged, ReceiptShown
@@ -116,8 +115,6 @@ def _change(relay: ApiClient, streams: Streams, verb: str, found: _Found, *, dry
         _describe(streams, events)
         if period:  # An age such as 2h would select other events by the next run.
             streams.note(f"To select this period again, use {period}.")
-        if verb == "cancel":
-            streams.warn(CANCELING_ENDS_ROLLBACK)
         confirm_unless(dry_run, f"{verb.capitalize()} them?", "Nothing was changed.")
     result: ReceiptsChanged = {"dry_run": dry_run, "count": 0, "not_found": missing, "deliveries": []}
     with ProgressBar(streams, "Events", len(events), threshold=MAX_CANCELED_AT_ONCE) as progress:

@@ -12,7 +12,6 @@ from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.services.parsing import not_found
 from relay.services.receipts.canceling import Arrival, ReceiptsChosen, change_events
 from relay.services.receipts.service import get_receipt
-from relay.wording.causes import CANCELING_ENDS_ROLLBACK
 
 
 async def _change(visit: PageVisit, verb: str, *, dry_run: bool) -> list[Arrival]:
@@ -34,7 +33,6 @@ def _routes(verb: str, title: str) -> list[Route]:
             url=receipt_url(receipt.receipt_id),
             verb=verb,
             deliveries=deliveries,
-            rollback_warning=CANCELING_ENDS_ROLLBACK,
         )
 
     async def change(visit: PageVisit) -> Response:
