@@ -322,6 +322,28 @@ async def test_until_excludes_later_dead_letters(harness: Harness) -> None:
 
 
 @pytest.mark.parametrize("call", ["redrive", "discard"])
+async def test_manuals_loop_handles_each_earlier_dead_letter_once(harness: Harness, call: str) -> None:
+    """Follow the loop in docs/guides/recovery.md, while every delivery that is pending fails again."""
+    fail = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where status = 'pending'"
+    await harness.create()
+    await harness.post_batch(3)
+    await harness.sql(fail)
+
+    first = response = (await post(harness, f"{DEAD_LETTERS}/{call}", {"limit": 1})).json()
+    counts = [first["count"]]
+    while response["more"]:
+        await harness.post_event()
+        await harness.sql(fail)
+        body = {"limit": 1, "cursor": response["next_cursor"], "until": first["as_of"]}
+        reply = await post(harness, f"{DEAD_LETTERS}/{call}", body)
+        assert reply.status == 202, reply
+        response = reply.json()
+        counts.append(response["count"])
+
+    assert counts == [1, 1, 1]
+
+
+@pytest.mark.parametrize("call", ["redrive", "discard"])
 async def test_receipt_and_consumer_select_one_dead_letter(harness: Harness, call: str) -> None:
     await harness.create(name="ledger")
     await harness.create(name="mailer")
