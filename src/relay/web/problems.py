@@ -112,7 +112,8 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.BAD_FILTER: ErrorKind(
         400,
         "Invalid filter",
-        "A filter in the query or body has an unknown name or value. `detail` lists the valid ones.",
+        "A query parameter, or a filter in the body, has an unknown name or value. `detail` lists the valid ones.",
+        _R.MALFORMED,
     ),
     ErrorCode.RELAY_LOOP: ErrorKind(
         400,

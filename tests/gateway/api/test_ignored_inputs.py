@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.api.openapi_document import DOCUMENT
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -51,18 +52,20 @@ async def test_every_ingest_format_honors_every_header(harness, organization, fo
 
     organization.act_in("ada")
     headers = {"relay-subject": "someone", "relay-ordering-key": "order-1", "relay-hops": "2"}
-    assert (await publish(harness, format_name, headers, "?unknown=1")).status == 202
+    assert (await publish(harness, format_name, headers)).status == 202
     (stored,) = await harness.sql("select tenant, hops, ordering_key_of(forwarded) from journal")
     assert tuple(stored) == (organization.customers["ada"], 2, "order-1")
     assert (await harness.send("POST", "/v1/erasures", {"subject": "someone"})).json()["count"] == 1
 
 
 @pytest.mark.parametrize("format_name", FORMATS)
-@pytest.mark.parametrize("tenant", ["*", "ada"])
-async def test_ingest_rejects_a_tenant_parameter_that_it_would_not_obey(harness, organization, format_name, tenant):
-    reply = await publish(harness, format_name, {}, f"?tenant={tenant}")
-    stored = [row["tenant"] for row in await harness.sql("select tenant from journal")]
-    assert (reply.status, stored) == ((400, []) if tenant == "ada" else (202, [organization.id]))
+@pytest.mark.parametrize("query", ["?tenant=*", "?tenant=ada", "?tenant=nobody", "?customer=ada", "?tenent=ada"])
+@pytest.mark.usefixtures("organization")
+async def test_ingest_rejects_a_tenant_in_the_query(harness, format_name, query):
+    reply = await publish(harness, format_name, {}, query)
+    assert (reply.status, reply.json()["code"], await harness.count("journal")) == (400, "bad_filter", 0)
+    assert "Relay-Tenant" in reply.json()["detail"]
+    assert RequestRefused(RejectReason.MALFORMED) in harness.recorder.events
 
 
 @pytest.mark.parametrize("format_name", FORMATS)
@@ -72,12 +75,53 @@ async def test_every_ingest_format_rejects_an_unknown_header(harness, format_nam
     assert (reply.status, reply.json()["code"], await harness.count("journal")) == (400, "malformed", 0)
 
 
-async def test_ignored_tenant_parameter_never_reaches_a_customers_resource(harness, organization):
-    organization.act_in("ada")
-    path = f"/v1/endpoints/{(await harness.create())['id']}"
-    organization.act_in()
-    for method in ("GET", "DELETE"):
-        assert [(await harness.send(method, f"{path}?tenant={each}")).status for each in ("*", "ada")] == [404, 404]
+@pytest.mark.parametrize(
+    ("caller", "status"),
+    [
+        ("organization", 400),
+        ("organization in ada", 400),
+        ("operator", 400),
+        ("operator in organization", 400),
+        ("customer", 202),
+        ("standard tenant", 202),
+    ],
+)
+@pytest.mark.parametrize("format_name", ["single", "batch"])
+async def test_only_a_publisher_with_one_tenant_can_add_parameters(harness, organization, format_name, caller, status):
+    operator = bearer((await harness.credentials.key("operator")).secret)
+    customer = await harness.credentials.key("ingest", tenant=organization.customers["ada"])
+    standard = await harness.credentials.key("ingest")
+    headers = {
+        "organization": organization.headers(),
+        "organization in ada": organization.headers("ada"),
+        "operator": [operator],
+        "operator in organization": [operator, ("relay-tenant", organization.id)],
+        "customer": [bearer(customer.secret)],
+        "standard tenant": [bearer(standard.secret)],
+    }
+    harness.default_headers[:] = headers[caller]
+    assert (await publish(harness, format_name, {}, "?utm_source=shop")).status == status
+
+
+@pytest.mark.parametrize(
+    ("request_line", "remedy"),
+    [
+        ("GET /v1/endpoints?limt=1", "'limit'"),
+        ("POST /v1/config/apply?dry_run=true", "field `dry_run`"),
+        ("POST /v1/tenants/ada/portal-sessions?readOnly=true", "field `read_only`"),
+        ("POST /v1/endpoints?tenant=ada", "Relay-Tenant"),
+        ("POST /v1/keys?tenant=ada", "field `tenant`"),
+        ("POST /v1/events?ordering_key=1", "Relay-Ordering-Key"),
+        ("POST /v1/events/batch?atomc=true", "'atomic'"),
+    ],
+)
+@pytest.mark.usefixtures("organization")
+async def test_rejection_names_the_right_spelling_or_place(harness, request_line, remedy):
+    method, path = request_line.split()
+    body = [{"type": "invoice.paid", "payload": {}}] if "/batch" in path else {}
+    reply = await harness.send(method, path, body)
+    assert (reply.status, reply.json()["code"]) == (400, "bad_filter")
+    assert remedy in reply.json()["detail"]
 
 
 async def test_key_with_one_tenant_writes_there_despite_the_parameter(harness, organization):
@@ -88,7 +132,14 @@ async def test_key_with_one_tenant_writes_there_despite_the_parameter(harness, o
 
 
 @pytest.mark.usefixtures("organization")
-async def test_other_operations_ignore_unknown_parameters_and_event_headers(harness):
-    assert (await harness.send("POST", "/v1/tenants?unknown=1&tenant=ada", {"name": "Dee"})).status == 201
+async def test_other_operations_ignore_event_headers(harness):
     harness.default_headers.append(("relay-subject", "ada"))
     assert (await harness.send("POST", "/v1/tenants", {"name": "Eve"})).status == 201
+
+
+@pytest.mark.parametrize("name", ["relay-tenent", "relay-customer", "x-relay-tenant"])
+async def test_misspelled_tenant_header_creates_nothing_in_the_organization(harness, organization, name):
+    harness.default_headers[:] = [*organization.headers(), (name, "ada")]
+    reply = await harness.send("POST", "/v1/endpoints", {"url": "https://example.com/hooks"})
+    assert (reply.status, await harness.count("endpoints")) == (400, 0)
+    assert "Relay-Tenant?" in reply.json()["detail"]

@@ -283,9 +283,7 @@ def page_endpoint(
             check_csrf(request, visitor, visit.form.text("csrf"), None if in_any_tenant else visit.caller.tenant)
         try:
             if is_page:
-                check_query_names(
-                    _parameter_names(request), parameters, no_parameters_hint="This page takes no parameters."
-                )
+                check_query_names(_parameter_names(request), parameters)
             if is_submission:
                 return await _submit(handler, visit, form_scope)
             return await _handle_in_owner(handler, visit)

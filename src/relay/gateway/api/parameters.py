@@ -20,6 +20,16 @@ def body_parameter(handler: Callable[..., object]) -> Parameter | None:
     return signature(handler).parameters.get("body")
 
 
+def body_names(handler: Callable[..., object]) -> list[str]:
+    """Return the fields of the handler's request body, as a request spells them."""
+    hint = get_type_hints(handler).get("body")
+    fields: dict[str, FieldInfo] = {}
+    for kind in get_args(hint) or (hint,):  # A body can be a union of models.
+        if isinstance(kind, type) and issubclass(kind, BaseModel):
+            fields |= kind.model_fields
+    return [field.alias or name for name, field in fields.items()]
+
+
 def query_names(handler: Callable[..., object]) -> list[str]:
     """Return the handler's query parameters, as a request spells them."""
     fields: dict[str, FieldInfo] = {}

@@ -115,6 +115,11 @@ class Caller(Struct, frozen=True):
         """Whether the request acts in an organization itself."""
         return self.organization == self.tenant
 
+    @property
+    def can_select_tenant(self) -> bool:
+        """Whether the credential is an operator's or an organization's, and so can act in other tenants."""
+        return self.organization == self.actors_tenant or Scope.OPERATOR in self.scopes
+
 
 class Permission(NamedTuple):
     """The scope that an operation requires. `portal` says whether a portal token may call the operation too."""

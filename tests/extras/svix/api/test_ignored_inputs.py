@@ -58,17 +58,8 @@ def test_no_message_header_is_ignored(api, app):
     assert not ignored
 
 
-def test_tenant_parameter_that_names_another_application(api, app, receiver):
+def test_path_selects_the_application_despite_a_tenant_parameter(api, app):
     api.post("/app", json={"name": "Other", "uid": "other"}).raise_for_status()
-    for tenant, status in (("other", 400), ("ada", 201), ("unknown", 201)):
-        params = {"tenant": tenant}
-        assert api.post(f"/app/{app}/endpoint", json={"url": receiver.url()}, params=params).status_code == status
-        published = api.post(f"/app/{app}/msg", json=MESSAGE | {"eventId": None}, params=params)
-        assert published.status_code == (400 if status == 400 else 202)
-
-
-def test_rejected_message_creates_no_application(api, app):
-    message = MESSAGE | {"application": {"name": "New", "uid": "new"}}
-    assert api.post("/app/new/msg", json=message, params={"tenant": "ada"}).status_code == 400
-    assert api.get("/app/new").status_code == 404
-    assert api.post("/app/new/msg", json=message, params={"tenant": "new"}).status_code == 202
+    api.post(f"/app/{app}/msg", json=MESSAGE, params={"tenant": "other"}).raise_for_status()
+    assert len(api.get(f"/app/{app}/msg").json()["data"]) == 1
+    assert api.get("/app/other/msg").json()["data"] == []

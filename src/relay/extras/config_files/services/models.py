@@ -38,7 +38,10 @@ class ConfigQuery(BaseModel):
 class ApplyQuery(BaseModel):
     """The options of an apply that are query parameters."""
 
-    preview: bool = Field(False, description="Try the changes on recent events first. A dry run always does.")
+    preview: bool = Field(
+        False,
+        description="Also try the changes on recent events. They are still applied, unless the body has `dry_run`.",
+    )
 
 
 class ConfigToApply(RequestModel):

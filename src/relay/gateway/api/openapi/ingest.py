@@ -99,6 +99,7 @@ _ERRORS = (
     ErrorCode.SCOPE_MISSING,
     ErrorCode.NOT_FOUND,
     ErrorCode.MALFORMED,
+    ErrorCode.BAD_FILTER,
     ErrorCode.TYPE_MISSING,
     ErrorCode.DIGEST_MISMATCH,
     ErrorCode.RELAY_LOOP,

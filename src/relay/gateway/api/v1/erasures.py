@@ -46,7 +46,6 @@ async def erase_payload_if_closed(client: ApiClient, receipt_id: ReceiptId) -> R
     "POST /erasures",
     erasure.create_erasure.permission,
     *BODY_ERRORS,
-    ErrorCode.BAD_FILTER,
     ErrorCode.INVALID,
     ErrorCode.NOT_FOUND,
     status=202,

@@ -24,7 +24,6 @@ _CONTENT = {
     "export_attempts",
     "GET /attempts/export",
     service.export_attempts.permission,
-    ErrorCode.BAD_FILTER,
     ErrorCode.NOT_FOUND,
     ErrorCode.RATE_LIMITED,
     raw=True,

@@ -55,9 +55,7 @@ async def release(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven)
     return await service.release(client, endpoint_id, body)
 
 
-@router.operation(
-    "listen", "POST /listen", listening.listen.permission, *_ERRORS, ErrorCode.BAD_FILTER, ErrorCode.PAYLOAD_ERASED
-)
+@router.operation("listen", "POST /listen", listening.listen.permission, *_ERRORS, ErrorCode.PAYLOAD_ERASED)
 async def listen(
     client: ApiClient, disconnected: UntilDisconnected, params: Annotated[ScopeQuery, Query()], body: ListenOptions
 ) -> ListenedEvents:
@@ -70,7 +68,6 @@ async def listen(
     "POST /listen/sign",
     sign_event.permission,
     *_ERRORS,
-    ErrorCode.BAD_FILTER,
     ErrorCode.PAYLOAD_ERASED,
 )
 async def sign_listened_event(

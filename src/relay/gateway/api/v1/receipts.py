@@ -73,8 +73,7 @@ Owner = Annotated[
 # The sender chose the payload's content type, so browsers must not execute it.
 _SANDBOX = {"x-content-type-options": "nosniff", "content-security-policy": "default-src 'none'; sandbox"}
 
-# `bad_filter` also rejects a filter in the query string. Ignoring one would select every dead letter.
-_REDRIVE_ERRORS = (ErrorCode.MALFORMED, ErrorCode.BAD_FILTER, ErrorCode.IDEMPOTENCY_KEY_REUSED)
+_REDRIVE_ERRORS = (ErrorCode.MALFORMED, ErrorCode.IDEMPOTENCY_KEY_REUSED)
 _ALL_ENDPOINTS = ReceiptToRedrive()
 
 
@@ -100,7 +99,6 @@ async def get_receipt(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = 
     "GET /receipts/{id}/wait",
     service.wait_for_receipt.permission,
     ErrorCode.NOT_FOUND,
-    ErrorCode.BAD_FILTER,
     ErrorCode.OVERLOADED,
 )
 async def wait_for_receipt(
@@ -146,7 +144,6 @@ async def get_payload(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = 
     "GET /receipts/{id}/excluded-endpoints",
     excluded.list_excluded_endpoints.permission,
     ErrorCode.NOT_FOUND,
-    ErrorCode.BAD_FILTER,
 )
 async def list_excluded_endpoints(
     client: ApiClient,
@@ -174,7 +171,6 @@ async def get_delivery(client: ApiClient, delivery_id: DeliveryId, tenant: Owner
     "POST /receipts/{id}/acks",
     service.acknowledge.permission,
     *BODY_ERRORS,
-    ErrorCode.BAD_FILTER,
     ErrorCode.NOT_FOUND,
     ErrorCode.INVALID,
 )
@@ -281,7 +277,7 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
     return _accepted(await redrive.redrive_delivery(client, delivery_id, key))
 
 
-_CANCEL_ERRORS = (*BODY_ERRORS, ErrorCode.INVALID, ErrorCode.BAD_FILTER, ErrorCode.UPGRADE_IN_PROGRESS)
+_CANCEL_ERRORS = (*BODY_ERRORS, ErrorCode.INVALID, ErrorCode.UPGRADE_IN_PROGRESS)
 
 
 @router.operation("cancel_receipts", "POST /receipts/cancel", change_events.permission, *_CANCEL_ERRORS)

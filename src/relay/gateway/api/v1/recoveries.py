@@ -19,7 +19,6 @@ router = Router("recoveries")
     "POST /recoveries",
     service.create_recovery.permission,
     ErrorCode.NOT_FOUND,
-    ErrorCode.BAD_FILTER,
     *BODY_ERRORS,
     ErrorCode.INVALID,
     ErrorCode.LIMIT_REACHED,

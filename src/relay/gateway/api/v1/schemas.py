@@ -225,7 +225,6 @@ async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
     "export_catalog",
     "GET /catalog/openapi.json",
     catalog_export.export_catalog.permission,
-    ErrorCode.BAD_FILTER,
     ErrorCode.LIMIT_REACHED,
     raw=True,
     responses={200: {"description": "The document.", "content": {"application/json": _DOCUMENT}}},

@@ -10,12 +10,11 @@ from relay.gateway.api.routing import ApiClient, Router
 from relay.services.signals import delivery_counts, service
 from relay.services.signals.delivery_counts import DeliveryCountsQuery, DeliveryCountsShown
 from relay.services.signals.service import SignalsQuery, SignalsShown
-from relay.web.problems import ErrorCode
 
 router = Router("health")
 
 
-@router.operation("read_signals", "GET /signals", service.read_signals.permission, ErrorCode.BAD_FILTER)
+@router.operation("read_signals", "GET /signals", service.read_signals.permission)
 async def read_signals(client: ApiClient, params: Annotated[SignalsQuery, Query()]) -> SignalsShown:
     """Retrieve the three health signals. They are commit latency, the age of the oldest open receipt, and new dead
     letters. The response includes their normal ranges and related statistics.
@@ -26,9 +25,7 @@ async def read_signals(client: ApiClient, params: Annotated[SignalsQuery, Query(
     return await service.read_signals(client, params)
 
 
-@router.operation(
-    "count_deliveries", "GET /delivery-counts", delivery_counts.count_deliveries.permission, ErrorCode.BAD_FILTER
-)
+@router.operation("count_deliveries", "GET /delivery-counts", delivery_counts.count_deliveries.permission)
 async def count_deliveries(client: ApiClient, params: Annotated[DeliveryCountsQuery, Query()]) -> DeliveryCountsShown:
     """Count deliveries by outcome. Each counts once, in the hour when its event was accepted.
 
