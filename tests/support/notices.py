@@ -22,7 +22,7 @@ _TIMES = {
     "rejections": "received_at",
 }
 _DOCUMENTS = {
-    "email_recipients": "memory reported reported_dead_letters",
+    "email_recipients": "memory",
     "sources": "last_event last_duplicate last_rejection rejected seen_types losses",
 }
 _SHIFT = r"""

@@ -198,7 +198,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",
-        "`If-Match` does not match the endpoint's current `ETag`, or `if-closed` found undelivered events. "
+        "`If-Match` does not match the endpoint's current `ETag`, or `if-closed` found an open receipt. "
         "Nothing was changed. Fetch the resource again.",
     ),
     ErrorCode.PAYLOAD_TOO_LARGE: ErrorKind(

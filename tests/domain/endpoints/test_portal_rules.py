@@ -108,13 +108,6 @@ def test_new_path_moves_a_chat_but_not_an_http_endpoint():
         assert portal.has_moved(old, replace(old, url=f"{transport}://a.test/two")) == (transport == "slack")
 
 
-def test_url_is_private_unless_a_session_set_its_token():
-    new = replace(PLAIN, url="https://a.test/?token=new")
-    assert portal.adds_private_url(PLAIN, new)
-    assert not portal.adds_private_url(new, new)
-    assert not portal.adds_private_url(PLAIN, portal.changed_by_customer(portal.SESSION, PLAIN, new, ()))
-
-
 def test_every_url_of_a_new_endpoint_has_changed():
     assert portal.changed_urls(None, PLAIN) == {"url": PLAIN.url}
 

@@ -191,9 +191,19 @@ async def test_rate_limit_delays_emails_and_ends_with_the_truth(harness, scene):
     assert scene.inbox.messages[0].get_content().count("ep_") == 1
 
 
+async def repeat_reports_in_column(harness):
+    """Fill the former column `reported`, given that every report is an open one about an endpoint."""
+    await harness.sql("""
+        update email_recipients set reported = (
+            select coalesce(jsonb_object_agg(split_part(key, ':', 2), value -> 'latest'), '{}')
+            from jsonb_each(memory -> 'reports'))
+    """)
+
+
 async def test_email_that_only_a_column_records_is_not_repeated_and_gets_its_recovery(harness, scene):
     await scene.add_failing("ada")
     assert await scene.emails() == ["ada failing"]
+    await repeat_reports_in_column(harness)
     await harness.sql("update email_recipients set memory = '{}'")
     await run_backfill(harness, "merge_notice_memory")
     assert await scene.emails() == []
@@ -215,6 +225,7 @@ async def test_upgrade_merges_the_keys_of_the_memory(harness, scene, key):
     await scene.add_failing("ada")
     assert await scene.emails() == ["ada failing"]
     before = await harness.sql("select memory from email_recipients order by address")
+    await repeat_reports_in_column(harness)
     await harness.sql(
         "update email_recipients set memory = memory - 'reports' || jsonb_build_object($1::text, memory -> 'reports')",
         key,

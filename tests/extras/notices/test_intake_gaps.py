@@ -92,14 +92,3 @@ async def test_step_of_the_clock_is_no_gap_but_a_frozen_process_is(harness, team
         gateway.seconds += frozen_seconds
         await gateway.tick()
     assert await team.hear(1) == heard
-
-
-@pytest.mark.parametrize(("process", "heard"), [("gateway checks", []), ("dispatcher", ["chat events_lost"])])
-async def test_previous_releases_gateway_counts_as_accepting(harness, team, process, heard):
-    await start_and_stop(harness)
-    await pass_time(harness, timedelta(hours=9))
-    async with harness.database.transaction() as connection:
-        await connection.execute(f"set local application_name = 'relay {process}'; set local relay.schema = 227")
-        await connection.execute("select watch_clock()")
-    await start_and_stop(harness)
-    assert await team.hear(1) == heard

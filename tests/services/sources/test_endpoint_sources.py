@@ -23,7 +23,7 @@ from tests.support.consistency import assert_consistent_through
 from tests.support.failing import gone
 from tests.support.pull import Consumer
 
-UNLINKED = "source = null, sign_as_vendor = false, filter = null, metadata = metadata - 'relay.added'"
+UNLINKED = """source = null, sign_as_vendor = false, metadata = '{"relay.secret_from": "code"}'"""
 GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOURCE: "code"}, "signature": "github"}
 
 
@@ -31,15 +31,6 @@ GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOU
 async def sources(harness):
     await authenticate(harness)
     return [await create_source(harness, name, provider="token") for name in ("live", "test")]
-
-
-@pytest.fixture(params=["copies", "no copies"])
-async def with_and_without_copies(harness, request):
-    """Run a test also without the copy of `source` in the stored filter, which only the previous release needs."""
-    if request.param == "no copies":
-        await harness.sql("alter table endpoints disable trigger endpoints_source_link")
-    yield
-    await harness.sql("alter table endpoints enable trigger endpoints_source_link")
 
 
 @pytest.fixture
@@ -220,12 +211,47 @@ async def test_customer_cannot_direct_the_vendors_signature(harness, organizatio
     assert (await change(harness, handler, url=URL, event_types=["github.push"])).status == 200
 
 
-async def test_link_is_repeated_in_the_stored_filter_and_hidden(harness, code):
-    await store_unchecked(harness, """filter = '{"id": "1"}'""")
-    ((pattern, metadata),) = await harness.sql("select filter::text, metadata ->> $1 from endpoints", SECRET_SOURCE)
-    assert (json.loads(pattern), metadata) == ({"id": "1", "$and": [{"metadata": {"source": {"$eq": "code"}}}]}, "code")
+def link_copy(source):
+    """Return the condition that once repeated an endpoint's source in its stored filter."""
+    return {"metadata": {"source": {"$eq": source}}}
+
+
+@pytest.mark.parametrize(
+    ("stored", "own"),
+    [
+        ({"$and": [link_copy("code")]}, None),
+        ({"id": "1", "$and": [link_copy("code")]}, {"id": "1"}),
+        ({"$and": [link_copy("code"), {"id": "1"}]}, {"$and": [{"id": "1"}]}),
+        ({"$and": [link_copy("other")]}, {"$and": [link_copy("other")]}),
+        (GENERATED["filter"], GENERATED["filter"]),
+    ],
+)
+async def test_upgrade_deletes_the_copy_of_the_source_from_filters(harness, code, stored, own):
+    await harness.sql("update endpoints set filter = $1::text::jsonb, when_disabled = 'skip'", json.dumps(stored))
+    await act(harness, code["endpoint"], "disable")
+
+    await run_backfill(harness, "delete_link_copies")
+
     (shown,) = await harness.pages(ENDPOINTS)
-    assert (shown["filter"], shown["metadata"], shown["sign_as_vendor"]) == ({"id": "1"}, {}, True)
+    assert (shown["source"], shown["filter"]) == ("code", own)
+    ((skipped, until),) = await harness.sql(
+        "select coalesce(filter::text, 'null'), until_version from skipped_subscriptions"
+    )
+    assert (json.loads(skipped), until) == (own, None)
+
+
+@pytest.mark.parametrize(
+    ("stored", "own"),
+    [
+        ({SECRET_SOURCE: "code", "relay.added": "secret_from", "team": "a"}, {"team": "a"}),
+        ({SECRET_SOURCE: "code"}, {SECRET_SOURCE: "code"}),
+    ],
+)
+async def test_upgrade_deletes_only_the_metadata_that_relay_added(harness, code, stored, own):
+    await harness.sql("update endpoints set metadata = $1::text::jsonb", json.dumps(stored))
+    await run_backfill(harness, "delete_link_copies")
+    (shown,) = await harness.pages(ENDPOINTS)
+    assert (shown["metadata"], shown["sign_as_vendor"]) == (own, True)
 
 
 async def test_upgrade_links_and_names_a_widened_handler(harness, code):
@@ -274,7 +300,6 @@ async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness
 @pytest.mark.parametrize(
     ("fields", "dead"), [({"filter": {"metadata": {"source": "live"}}}, 0), ({"filter": {"id": "1"}}, 1)]
 )
-@pytest.mark.usefixtures("with_and_without_copies")
 async def test_only_a_filter_that_names_the_source_closes_an_api_event(harness, sources, fields, dead):
     await harness.create(source="live", event_types=["token.sent"], **fields)
     await harness.post_event("token.sent")
@@ -306,7 +331,6 @@ async def skip_then_unlink(harness, sources):
     return endpoint, own, other
 
 
-@pytest.mark.usefixtures("with_and_without_copies")
 async def test_skipped_events_are_those_of_the_source_at_the_time(harness, sources):
     endpoint, own, other = await skip_then_unlink(harness, sources)
     codes = [(await harness.get(f"/v1/receipts/{each}")).json()["diagnosis"]["code"] for each in (own, other)]
@@ -319,6 +343,10 @@ async def test_upgrade_gives_skipped_subscriptions_their_source(harness, sources
     endpoint, _, _ = await skip_then_unlink(harness, sources)
     await change(harness, endpoint, source="test", filter={"metadata": {"source": "test"}})
     await act(harness, endpoint, "disable")
+    await harness.sql(
+        "update skipped_subscriptions set filter = $1::text::jsonb where source = 'live'",
+        json.dumps({"$and": [link_copy("live")]}),
+    )
     await harness.sql("update skipped_subscriptions set source = null")
     await run_backfill(harness, "copy_skipped_sources")
     rows = await harness.sql("select source from skipped_subscriptions order by from_version")

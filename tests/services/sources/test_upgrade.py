@@ -24,7 +24,9 @@ from tests.support.backfills import run_backfill
 pytestmark = pytest.mark.own_database
 
 OLD_HANDLER = (
-    "source = null, sign_as_vendor = false, filter = null, metadata = metadata - 'relay.added',"
+    "metadata = case when signature::text in ('stripe', 'github') and sign_as_vendor"
+    " then jsonb_build_object('relay.secret_from', source) else metadata end,"
+    " source = null, sign_as_vendor = false,"
     " retry = null, retry_on = 'transient', timeout_seconds = null"
 )
 

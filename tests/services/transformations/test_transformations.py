@@ -234,22 +234,6 @@ async def test_recent_results_cover_the_last_matching_events(harness):
     assert (results.examined, results.is_complete) == (0, False)
 
 
-async def stored_revisions(harness):
-    return [row[0] for row in await harness.sql("select revision from transformations order by 1")]
-
-
-@as_customer
-async def test_old_variables_do_not_follow_a_customers_move(harness, organization, become_customer):
-    await allow_scripts(harness, organization)
-    endpoint = await harness.create(url=ELSEWHERE, transformation=SCRIPT)
-    await change(harness, endpoint, transformation={"variables": {}})
-    await change(harness, endpoint, url=URL, transformation=None)
-    await become_customer(harness, organization)
-    for url, kept in ((f"{URL}/other", [1, 2]), (ELSEWHERE, [2])):
-        assert (await change(harness, endpoint, url=url)).status == 200
-        assert await stored_revisions(harness) == kept
-
-
 async def test_secret_in_hidden_code_does_not_follow_a_customers_move(harness, organization):
     organization.act_in("ada")
     with_secret = {"code": CODE.replace("return", "w.headers.Authorization = 'Bearer sesame'; return")}
@@ -259,30 +243,6 @@ async def test_secret_in_hidden_code_does_not_follow_a_customers_move(harness, o
     await sign_in(harness, organization)
     assert pointers(await change(harness, current, url=ELSEWHERE)) == ["/url"]
     assert (await change(harness, replaced, url=ELSEWHERE)).status == 200
-    assert await stored_revisions(harness) == [1, 2, 3]  # The first is the other endpoint's.
-
-
-@pytest.mark.parametrize(("is_chat", "kept"), [(True, [2]), (False, [1, 2])])
-async def test_old_variables_do_not_follow_a_customers_chat_token(harness, organization, is_chat, kept):
-    organization.act_in("ada")
-    token = {"secret": "123456:" + "A" * 35} if is_chat else {}
-    endpoint = await harness.create(url="telegram://42" if is_chat else URL, transformation=SCRIPT, **token)
-    await change(harness, endpoint, transformation={"variables": {}})
-    path = f"{ENDPOINTS}/{endpoint['id']}/rotate-secret"
-    assert (await harness.send("POST", path, token)).status == 200
-    assert await stored_revisions(harness) == [1, 2]
-    await use_own_key(harness, organization)
-    assert (await harness.send("POST", path, token)).status == 200
-    assert await stored_revisions(harness) == kept
-
-
-async def test_customers_old_script_never_sees_a_new_url_token(harness):
-    endpoint = await harness.create(transformation=SCRIPT)
-    await harness.sql("update transformations set by_customer = true")
-    await change(harness, endpoint, transformation={"code": f"{CODE};"})
-    for url, kept in ((ELSEWHERE, [1, 2]), (f"{URL}?token=url-secret", [2])):
-        assert (await change(harness, endpoint, url=url, transformation=None)).status == 200
-        assert await stored_revisions(harness) == kept
 
 
 async def test_revision_limit_counts_each_author_and_still_allows_removal(harness, organization):

@@ -321,9 +321,10 @@ async def test_upgrade_deletes_the_receipts_of_pruned_events(harness: Harness, r
     assert await verifies(harness)
 
 
-async def test_sweep_of_the_previous_release_drops_no_kept_event(harness: Harness, retention: Retention) -> None:
+async def test_upgrade_in_the_phase_sweep_drops_no_kept_event(harness: Harness, retention: Retention) -> None:
     day = ids.day_of(await dead(harness, days=40))
     await harness.sql("insert into old_days values ($1, 0, now(), now(), null, 'sweep')", day)
+    await run_backfill(harness, "restart_swept_days")
     assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
     assert await verifies(harness)
 

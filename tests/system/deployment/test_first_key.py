@@ -6,7 +6,7 @@ import stat
 import pytest
 
 from tests.support.installation import Installation, api
-from tests.support.releases import PREVIOUS, ReleasedCode
+from tests.support.releases import PREVIOUS, RELEASES, ReleasedCode
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 DEVELOPMENT = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
@@ -27,7 +27,9 @@ async def empty(installation):
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    return ReleasedCode(PREVIOUS, tmp_path_factory.mktemp("release"))
+    """The last release whose new databases needed no key, and whose customers' keys were unrestricted by default."""
+    release = next(each for each in RELEASES if each.version == "0.11.0")
+    return ReleasedCode(release, tmp_path_factory.mktemp("release"))
 
 
 def test_migrated_database_needs_a_key(empty):
@@ -80,7 +82,7 @@ def test_upgraded_database_stays_open_until_its_first_key(empty, old):
 
 
 @pytest.mark.requires_tool("git")
-def test_customers_keys_work_the_same_after_an_upgrade_and_a_rollback(empty, old):
+def test_customers_keys_work_the_same_after_an_upgrade_and_a_rollback(empty, old, tmp_path):
     keys = {}
 
     def statuses(gateway):
@@ -121,6 +123,6 @@ def test_customers_keys_work_the_same_after_an_upgrade_and_a_rollback(empty, old
             client.post("/v1/config/apply", json=file, headers=organization).raise_for_status()
     assert statuses(gateway) == expected
 
-    with old.running_in(empty):
+    with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(empty):
         gateway = empty.gateway()
     assert statuses(gateway) == expected

@@ -1,50 +1,76 @@
-"""A vendor's retries and new content under one ID, with gateways of this version and of the previous release."""
+"""The duplicates that the real 0.11.0 kept become events after an upgrade, and after a rollback."""
 
-import asyncio
 import json
+from contextlib import nullcontext
 from urllib.parse import urlsplit
 
 import pytest
 
+from tests.released.database.vendors import sign
 from tests.support.installation import api
 from tests.support.releases import PREVIOUS, ReleasedCode
+from tests.system.deployment import test_upgrade
+from tests.system.deployment.test_upgrade import from_release, stop_and_migrate
 from tests.system.ingest.vendor_installation import new_key
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
+old, installation = test_upgrade.old, test_upgrade.installation
 
 PAYLOADS = "select payload from journal where source = 'desk' and erased_at is null order by number"
+SOURCE = {
+    "name": "desk",
+    "provider": "github",
+    "secret": "first-secret",
+    "id_from": "body:ticket",
+    "subject_from": "body:user",
+}
 
 
-def test_the_previous_releases_keys_and_kept_duplicates_lose_nothing(installation, tmp_path):
-    def send(client, *updates):
-        for ticket, number in updates:
-            client.post(urlsplit(source["ingest_url"]).path, json={"ticket": ticket, "n": number}).raise_for_status()
+def send(client, source, **fields):
+    body = json.dumps(fields).encode()
+    headers = {
+        "content-type": "application/json",
+        "x-github-event": "push",
+        "x-hub-signature-256": f"sha256={sign(SOURCE['secret'], body)}",
+    }
+    client.post(urlsplit(source["ingest_url"]).path, content=body, headers=headers).raise_for_status()
 
-    def stored():
-        return [json.loads(payload)["n"] for (payload,) in asyncio.run(installation.fetch(PAYLOADS))]
 
-    with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(installation):
-        previous = installation.gateway()
-    with api(previous) as old, api(installation.gateway()) as new:
-        old.headers["authorization"] = new.headers["authorization"] = new_key(old, scopes=["operator"])
-        fields = {"name": "desk", "provider": "token", "id_from": "body:ticket"}
-        source = old.post("/v1/sources", json=fields).raise_for_status().json()
-        send(old, ("a", 1), ("a", 2), ("b", 3), ("b", 4))  # It keeps the second of each as a duplicate.
-        assert stored() == [1, 3]
+async def stored(installation):
+    return [json.loads(payload)["n"] for (payload,) in await installation.fetch(PAYLOADS)]
 
-        send(new, ("a", 1), ("a", 5), ("a", 5), ("b", 3))
-        assert stored() == [1, 3, 5]
 
-        (erased,) = new.get("/v1/receipts", params={"event_id": "b"}).json()["data"]
-        path = f"/v1/receipts/{erased['receipt_id']}/payload"
-        assert new.delete(f"{path}/if-closed").status_code == 412
-        new.delete(path).raise_for_status()
-        send(new, ("b", 3))
-        assert new.post(f"/v1/sources/{source['id']}/rejections/retry").json()["accepted"] == 1
-        assert stored() == [1, 5, 2]
+@from_release("0.11.0")
+@pytest.mark.parametrize("rolls_back", [False, True])
+async def test_kept_duplicates_outlive_their_secret_and_first_copy_but_not_its_subject(
+    installation, tmp_path, rolls_back
+):
+    with api(installation.services[0]) as client:
+        key = client.headers["authorization"] = new_key(client, scopes=["operator"])
+        source = client.post("/v1/sources", json=SOURCE).raise_for_status().json()
+        # It keeps the second request with each ticket as a duplicate.
+        send(client, source, ticket="a", n=1)
+        send(client, source, ticket="a", n=2)
+        send(client, source, ticket="b", n=3)
+        send(client, source, ticket="b", n=4)
+        send(client, source, ticket="c", n=5, user="ada")
+        send(client, source, ticket="c", n=6)
+    assert await stored(installation) == [1, 3, 5]
 
-        send(new, ("c", 6))
-        send(old, ("a", 1), ("c", 7))
-        send(new, ("c", 6), ("c", 7))
-        assert stored() == [1, 5, 2, 6, 7]
-        assert old.get(f"/v1/sources/{source['id']}").status_code == 200
+    await stop_and_migrate(installation)
+    with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(installation) if rolls_back else nullcontext():
+        gateway = installation.gateway()
+    with api(gateway) as client:
+        client.headers["authorization"] = key
+        path = f"/v1/sources/{source['id']}"
+        send(client, source, ticket="a", n=1)
+        assert client.get(f"{path}/rejections").json()["total"] == 3
+
+        client.patch(path, json={"secret": "second-secret"}).raise_for_status()
+        (first_copy,) = client.get("/v1/receipts", params={"event_id": "b"}).json()["data"]
+        client.delete(f"/v1/receipts/{first_copy['receipt_id']}/payload").raise_for_status()
+        client.post("/v1/erasures", json={"subject": "ada", "now": True}).raise_for_status()
+
+        assert client.post(f"{path}/rejections/retry").json()["accepted"] == 2
+        assert client.get(f"{path}/rejections").json()["total"] == 0
+    assert await stored(installation) == [1, 2, 4]

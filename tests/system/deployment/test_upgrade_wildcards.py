@@ -7,6 +7,7 @@ from uuid import uuid4
 import pytest
 
 from tests.support.installation import api, eventually
+from tests.support.releases import PREVIOUS, ReleasedCode
 from tests.system.deployment import test_upgrade
 from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, stop_and_migrate
 
@@ -47,7 +48,7 @@ class Admin:
 
 
 @from_release("0.11.0")
-async def test_wildcards_and_scripts_survive_an_upgrade_and_a_rollback(old, installation, receiver):
+async def test_wildcards_and_scripts_survive_an_upgrade_and_a_rollback(installation, receiver, tmp_path):
     admin = Admin(installation.services[0])
 
     async def is_settled():
@@ -81,12 +82,12 @@ async def test_wildcards_and_scripts_survive_an_upgrade_and_a_rollback(old, inst
 
     for service in services:
         assert service.stop() == 0
-    with old.running_in(installation):
+    with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(installation):
         admin.gateway, _ = installation.gateway(), installation.dispatcher()
     assert await deliveries(pay) == own | from_vendor
 
-    add("new")
-    admin.call("PATCH", paths["orders"], {"event_types": ["*"]})
     admin.call("PATCH", paths["all"], {"description": "Edited"})
+    admin.call("PATCH", paths["handler"], {"description": "Edited"})
     admin.gateway = installation.gateway()
-    assert admin.wildcard_sources() == kept | {"new": ["later", "pay"], "orders": ["later", "pay"]}
+    assert admin.wildcard_sources() == kept
+    assert admin.call("GET", paths["handler"])["filter"] is None

@@ -85,7 +85,7 @@ async def test_handler_gets_every_event_once_in_its_version(running, client, han
     assert stored_events(client) == sorted([*REQUESTS] * 2)
 
 
-async def test_retry_is_one_event_across_the_upgrade_and_at_most_two_after_a_rollback(installation, tmp_path):
+async def test_retry_is_one_event_across_an_upgrade_and_a_rollback(installation, tmp_path):
     with ReleasedCode(PREVIOUS, tmp_path / "previous").running_in(installation):
         previous_gateway = installation.gateway()
     with api(previous_gateway) as previous, api(installation.gateway()) as current:
@@ -98,4 +98,4 @@ async def test_retry_is_one_event_across_the_upgrade_and_at_most_two_after_a_rol
             send(gateway, path, "evt_rolled_back", OLD)
 
         assert stored_events(current).count("evt_upgraded") == 1
-        assert stored_events(current).count("evt_rolled_back") in (1, 2)
+        assert stored_events(current).count("evt_rolled_back") == 1

@@ -41,7 +41,6 @@ class LastDuplicate:
     at: datetime
     type: str
     receipt_id: UUID
-    first_type: str | None = None  # The previous release requires this field. Remove in 0.13.0.
 
 
 @dataclass(frozen=True, slots=True)

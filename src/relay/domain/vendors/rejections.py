@@ -73,7 +73,7 @@ class KeptRequest(Struct, frozen=True):
     body: bytes
     # The names with their original capitals.
     header_names: tuple[bytes, ...] = ()
-    # Set in a duplicate that the previous release kept, which stays authentic if the secret changes. Remove in 0.13.0.
+    # Only in a request that was stored with the cause `duplicate_differs`. It stays authentic if the secret changes.
     verified: OriginalRequest | None = None
 
     @property

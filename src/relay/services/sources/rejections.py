@@ -27,7 +27,7 @@ _MAX_RETRY_CALLS = 4
 
 
 class RejectionShown(ResponseModel):
-    """A request that failed verification, exceeded a rate limit or reused an ID. Its content is never shown."""
+    """A request that failed verification or exceeded a rate limit. Its content is never shown."""
 
     id: str = Field(json_schema_extra=id_schema("rej_019ad4e0aa107c5d8e9f0a1b2c3d4e63"))
     received_at: Timestamp

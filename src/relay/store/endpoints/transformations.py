@@ -1,7 +1,4 @@
-"""Store transformation scripts as numbered revisions that never change, so that an attempt's output can be recomputed.
-
-A replaced revision is one that is no longer the endpoint's current script.
-"""
+"""Store scripts as numbered revisions that never change, so that an attempt's output can be recomputed."""
 
 from __future__ import annotations
 
@@ -14,10 +11,8 @@ import asyncpg
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import EndpointConfig, Transformation
+from relay.domain.endpoints.config import Transformation
 from relay.domain.transformations.script import Script
-from relay.domain.transformations.secrets import code_has_secret
 from relay.store.db.calls import Connection, Queryable, on
 from relay.store.db.errors import LimitReached
 from relay.store.encryption.keys import store_secret
@@ -26,9 +21,6 @@ from relay.store.encryption.vault import DecryptionFailed, Vault
 MAX_REVISIONS = 1000
 MAX_CUSTOMER_REVISIONS = 100
 """A customer's revisions are counted separately, so that it cannot stop its organization from saving a script."""
-
-MAX_EXAMINED_REVISIONS = 10
-"""How many replaced revisions are searched for a secret. Older ones are assumed to have one."""
 
 
 async def read_script(connection: Queryable, vault: Vault, endpoint_id: UUID, revision: int) -> Script | None:
@@ -73,31 +65,6 @@ async def save_transformation(
     enabled = None if new is None else new.enabled
     await on(connection).execute("set_transformation", locked["id"], revision, enabled)
     return None if new is None else replace(new, revision=revision)
-
-
-async def delete_exposed_revisions(
-    connection: Connection, endpoint_id: UUID, old: EndpointConfig, new: EndpointConfig, *, by_customer: bool
-) -> None:
-    """Delete the replaced revisions through which a retry could pass a secret or a URL's token to a customer.
-
-    Only a dispatcher of 0.11.0 retries with a replaced revision. Remove in 0.13.0.
-    """
-    # The customer chose a new recipient, to which an old script could send its secrets.
-    if by_customer and portal.has_moved(old, new):
-        await delete_replaced_secrets(connection, endpoint_id)
-    # The new URL has a credential that is hidden from the customer, but that the customer's old scripts could read.
-    if portal.adds_private_url(old, new):
-        await on(connection).execute("delete_replaced_transformations_of_customer", endpoint_id)
-
-
-async def delete_replaced_secrets(connection: Connection, endpoint_id: UUID) -> None:
-    """Delete the replaced revisions that may have secrets, so that no retry sends them to a new recipient.
-
-    Only a dispatcher of 0.11.0 retries with a replaced revision. Remove in 0.13.0.
-    """
-    rows = await on(connection).fetch("list_replaced_code", endpoint_id, MAX_EXAMINED_REVISIONS)
-    harmless = [row["revision"] for row in rows if not code_has_secret(row["code"])]
-    await on(connection).execute("delete_replaced_transformations_with_secrets", endpoint_id, harmless)
 
 
 async def _insert(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int, script: Script) -> None:

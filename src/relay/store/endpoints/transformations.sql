@@ -45,25 +45,6 @@ with replaced as (
 )
 update endpoints e set transformation_revision = $revision, transformation_enabled = $enabled where e.id = $endpoint_id;
 
--- name: list_replaced_code
--- parameters: endpoint id, limit
--- index: transformations_pkey
-select t.revision, t.code from transformations t
-where t.endpoint_id = $1 and t.replaced_at is not null and not t.by_customer
-order by t.revision desc limit $2;
-
--- name: delete_replaced_transformations_with_secrets
--- parameters: endpoint id, the organization's revisions whose code has no secret integer[]
--- index: transformations_pkey
-delete from transformations t
-where t.endpoint_id = $1 and t.replaced_at is not null
-  and (t.variable_names <> '{}' or not t.by_customer and t.revision <> all ($2::integer[]));
-
--- name: delete_replaced_transformations_of_customer
--- parameters: endpoint id
--- index: transformations_pkey
-delete from transformations t where t.endpoint_id = $1 and t.replaced_at is not null and t.by_customer;
-
 -- name: delete_unused_transformations
 -- parameters: batch integer, grace seconds
 -- index: receipts_page

@@ -19,7 +19,6 @@ from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
 from relay.store.db.database import Database
-from relay.store.endpoints.rows import own_filter
 from relay.store.journal.append import Versions
 
 PAGE_SIZE = 2_000
@@ -70,9 +69,7 @@ def read_rule(
     """Build a routing rule from the columns of an endpoint, or of a skipped subscription."""
     filters_source = False
     if source is not None and filter_text is not None:
-        users_filter = own_filter(json.loads(filter_text), source)
-        filters_source = filtered_source(users_filter) == source
-        filter_text = json.dumps(users_filter) if users_filter else None
+        filters_source = filtered_source(json.loads(filter_text)) == source
     return Rule(
         endpoint,
         name,

@@ -17,12 +17,10 @@ import msgspec
 from relay.domain.auth.tenants import DEFAULT_NOTIFY_AFTER_SECONDS, TEAM_NOTIFY_AFTER_SECONDS
 from relay.domain.notices.changes import CUSTOMER_LIMIT, MEMORY_TIME, TEAM_LIMIT, Memory
 from relay.domain.notices.notice import Kind, Notice
-from relay.domain.notices.problems import Topic
 from relay.domain.notices.widespread import MIN_DURATION, QUIET_TIME, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
-from relay.store.notices.older_releases import open_reports
 from relay.store.stats.activity import read_customer_activity
 
 _PRUNE_BATCH = 1_000
@@ -171,8 +169,7 @@ async def _lease(
 
 
 async def _record_memory(connection: Connection, lease: RecipientLease, memory: Memory) -> None:
-    columns = memory, open_reports(memory, Topic.ENDPOINT), open_reports(memory, Topic.DEAD_LETTERS)
-    await on(connection).execute("record_memory", *lease, *map(_json, columns))
+    await on(connection).execute("record_memory", *lease, _json(memory))
 
 
 async def _record_sent(

@@ -50,7 +50,7 @@ select jsonb_build_object(
     'read_at', now(),
     'notify_after_seconds', coalesce(t.notify_after_seconds, organization.notify_after_seconds),
     'held_at', coalesce((select h.held_at from email_holds h where h.tenant = organization.id), 'epoch'),
-    'memory', coalesce(jsonb_set(r.memory, '{reports}', merged.reports), r.memory, '{}'),
+    'memory', coalesce(r.memory, '{}'),
     -- The unconfirmed notices that have since been delivered.
     'arrived', array(
         select d.receipt_id
@@ -83,10 +83,6 @@ left join lateral (
     select r0.* from email_recipients r0 where r0.tenant = t.id and r0.address = recipient.address offset 0
 ) r on true
 cross join lateral (
-    -- 0.11.0 writes some reports under a second key. Remove in 0.13.0, after a backfill that merges them.
-    select (r.memory -> 'reports') || coalesce(r.memory -> 'reports_since_0_11', '{}') as reports
-) merged
-cross join lateral (
     select case when t.parent is null then $team_test_interval::interval
                 else $customer_test_interval::interval end as min_interval
 ) test
@@ -109,12 +105,9 @@ where r.lease_token = $read_token
 returning true;
 
 -- name: record_memory
--- parameters: tenant, address, token, memory, reported, reported_dead_letters
+-- parameters: tenant, address, token, memory
 -- index: email_recipients_pkey
--- The last two repeat a part of the memory: see older_releases.py.
-update email_recipients r
-set memory = $memory::text::jsonb, reported = $reported::text::jsonb,
-    reported_dead_letters = $reported_dead_letters::text::jsonb
+update email_recipients r set memory = $memory::text::jsonb
 where r.tenant = $tenant and r.address = $address and r.lease_token = $token;
 
 -- name: record_widespread_notice

@@ -4,7 +4,7 @@
 create table email_recipients (
     tenant text not null,
     address text not null,  -- An email address, or the ID of an endpoint that subscribes to notices.
-    -- This and `reported_dead_letters` repeat a part of `memory` for 0.11.0. Remove in 0.13.0.
+    -- Only 0.12.0 writes this and `reported_dead_letters`. Remove in 0.14.0.
     reported jsonb not null default '{}',
     lease_token uuid not null,
     due_at timestamptz not null,  -- No notice is sent before then, because of a lease, a failure or the rate limit.

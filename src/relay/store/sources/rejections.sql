@@ -24,7 +24,6 @@ from rejections r where r.source_id = $1;
 select r.id, r.cause, r.repeats, (select s.ciphertext from secrets s where s.id = r.id) from rejections r
 where r.source_id = $source_id and r.fingerprint = $fingerprint
   and r.subject_hash is not distinct from subject_hash($tenant, $subject_digest)
-  and r.duplicate_of is null  -- Remove in 0.13.0.
 order by r.received_at desc, r.id desc limit 1 for update of r skip locked;
 
 -- name: repeat_rejection
@@ -88,8 +87,7 @@ where s.tenant = $1 and s.id = $2
 select s.last_rejection ->> 'cause' in ('secret_unreadable', 'signature_mismatch', 'url_signature_mismatch')
        and (select k.created_at from secrets k where k.id = s.secret_id) > greatest(l.at, (
            select max(r.retried_at) from rejections r
-           where r.source_id = s.id and r.duplicate_of is null  -- Remove in 0.13.0.
-             and coalesce(r.repeated_at, r.received_at) > l.at - interval '1 minute'))
+           where r.source_id = s.id and coalesce(r.repeated_at, r.received_at) > l.at - interval '1 minute'))
 from sources s cross join lateral (select (s.last_rejection ->> 'at')::timestamptz as at) l
 where s.tenant = $1 and s.id = $2;
 

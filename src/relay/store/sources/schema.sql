@@ -93,10 +93,7 @@ create table rejections (
     repeats bytea,  -- The later copies, encrypted and without their bodies.
     repeated_at timestamptz,  -- When the latest copy arrived. The row's expiry counts from then.
     event_key text,  -- The idempotency key that its event has if it arrives another way.
-    -- Only a duplicate that 0.11.0 kept has these, because its body differed. Remove in 0.13.0.
-    duplicate_of uuid,  -- The first copy's receipt.
-    id_from text,  -- The source's option that gave both the same ID.
-    has_other_type boolean not null default false  -- Whether its type differs too.
+    duplicate_of uuid  -- Always null. Only 0.12.0 reads it and its index. Remove in 0.14.0.
 );
 alter table rejections alter column request set storage external;
 create index rejections_of_source on rejections (source_id, received_at, id);

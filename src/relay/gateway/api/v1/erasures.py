@@ -36,7 +36,7 @@ async def erase_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
     status=204,
 )
 async def erase_payload_if_closed(client: ApiClient, receipt_id: ReceiptId) -> Response:
-    """Erase a closed event's payload. An open receipt or a kept duplicate causes 412."""
+    """Erase a closed event's payload. An open receipt causes 412."""
     await erasure.erase_payload(client, receipt_id, if_closed=True)
     return Response(status_code=204)
 

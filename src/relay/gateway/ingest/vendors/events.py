@@ -72,7 +72,7 @@ class Arrival(Struct):
     credentials: CredentialSet
     private_key: str | None = None
     rejected_at: datetime | None = None
-    is_kept_duplicate: bool = False  # It is known to differ from its first copy. Remove in 0.13.0.
+    is_kept_duplicate: bool = False  # It is known to differ from its first copy.
     can_wait: bool = False  # Whether the request waits out an outage. See `outage_queue`.
     failed_receipts: set[UUID] = set()  # The receipt IDs of its failed appends, one of which may have committed.
 

@@ -122,7 +122,6 @@ async def _rotate(
             overlap_seconds=rotation.overlap_seconds,
             revisions=revisions,
             profile=profile,
-            is_customers_token=not signs and ctx.customer_access is not None,
         )
     stakes = at_stake(read_rotation(ctx, endpoint, overlap_seconds)) if signs else []
     return rotated, secret, warnings_of(stakes)

@@ -8,14 +8,9 @@ create or replace function erase_events(p_receipts uuid[]) returns table (erased
 language plpgsql as $$
 declare
     delivery_ids uuid[] := lock_events(p_receipts);
-    subjects bytea[] := array(select s.subject_hash from event_subjects s where s.receipt_id = any (p_receipts));
     discarded_receipts uuid[];
 begin
     erased := clear_payloads(p_receipts, delivery_ids);
-    -- Delete the duplicates that 0.11.0 kept. clear_payloads has waited for one that it is storing. Remove in 0.13.0.
-    -- A duplicate with another subject is someone else's event.
-    delete from rejections r
-    where r.duplicate_of = any (p_receipts) and (r.subject_hash is null or r.subject_hash = any (subjects)) is true;
     update receipts r set is_payload_expired = null where r.id = any (p_receipts) and r.is_payload_expired;
     discarded_receipts := array(
         select d.receipt_id from deliveries d

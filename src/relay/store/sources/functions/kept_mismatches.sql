@@ -1,5 +1,4 @@
 -- Return the requests that a source keeps, unless they have expired or their events have arrived another way.
--- The duplicates that 0.11.0 kept are left out, because they passed verification. Remove in 0.13.0.
 create or replace function unrecovered_requests(s sources)
 returns table (cause text, received_at timestamptz, last_at timestamptz, retried_at timestamptz, expires_at timestamptz,
                has_event_id boolean)
@@ -11,7 +10,7 @@ begin
     return query
     select r.cause, r.received_at, l.at, r.retried_at, now() + (l.at - cutoff), r.event_key is not null
     from rejections r cross join lateral (select coalesce(r.repeated_at, r.received_at) as at) l
-    where r.source_id = s.id and l.at > cutoff and r.duplicate_of is null
+    where r.source_id = s.id and l.at > cutoff
       and (select true from idempotency_keys k
            where k.tenant = s.tenant and k.source = source_name(s.name) and k.key = r.event_key) is null
       -- If events can share an ID, `event_key` is 'vendor EVENT FINGERPRINT'. The one that arrives first is

@@ -23,9 +23,5 @@ begin
     else
         update clock_periods p set read_at = reading where p.number = latest.number;
     end if;
-    -- A gateway of 0.11.0 does not record its own intake. Remove in 0.13.0.
-    if current_setting('application_name') like 'relay gateway%' and session_schema() < release_schema('0.12.0') then
-        perform record_intake(p_was_interrupted => false);
-    end if;
     has_shift := exists (select from clock_periods p where p.is_shifting);
 end $$;

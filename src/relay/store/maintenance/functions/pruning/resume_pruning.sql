@@ -7,9 +7,8 @@ declare
 begin
     insert into old_days (day, kept, look_again_at) values (p_day, 0, p_day) on conflict (day) do nothing;
     select * into strict pass from old_days o where o.day = p_day for update;
-    -- 0.11.0 may have stored the phase `sweep` while a migration did that work. Remove in 0.13.0.
-    if pass.phase is null or pass.phase = 'sweep' then
-        select 'delete', '00000000-0000-0000-0000-000000000000', null into pass.phase, pass.reached, pass.pruned_at;
+    if pass.phase is null then
+        select 'delete', '00000000-0000-0000-0000-000000000000' into pass.phase, pass.reached;
         select 0, 0, 0, null, null into pass.gone, pass.kept, pass.kept_bytes, pass.stops, pass.copy_schema;
     elsif pass.copy_schema is not null and (
         pass.copy_schema <> (select max(m.number) from schema_migrations m)
