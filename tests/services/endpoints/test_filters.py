@@ -1,5 +1,7 @@
 """Test payload filters and the outcome `no_subscribers` through the API."""
 
+import json
+
 import pytest
 
 from relay.domain.telemetry.events import DeadLettered, ReceiptsClosed
@@ -132,3 +134,17 @@ async def test_amounts_in_strings_are_compared_by_value(harness, bound):
     assert [each for each in amounts if consumers(await post(harness, each))] == ["1234.50", "250.00"]
     tested = (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/filter/test", {"filter": pattern})).json()
     assert (tested["matched"], tested["warnings"], endpoint["warnings"]) == (2, [], [])
+
+
+async def test_filter_that_can_never_match_is_rejected_unless_it_is_stored(harness):
+    listed = {"type": ["order.paid", "order.sent"]}
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+
+    created = await harness.send("POST", ENDPOINTS, {"name": "listed", "url": URL, "filter": listed})
+    changed = await harness.send("PATCH", path, {"filter": listed})
+    for reply in (created, changed):
+        assert (reply.status, reply.json()["errors"][0]["pointer"]) == (422, "/filter/type")
+
+    await harness.sql("update endpoints set filter = $1::text::jsonb", json.dumps(listed))
+    edited = await harness.send("PATCH", path, {"filter": listed, "description": "Still editable"})
+    assert (edited.status, edited.json()["filter"]) == (200, listed)
