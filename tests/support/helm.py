@@ -23,7 +23,7 @@ FULL_VALUES = {
         "RELAY_MAX_BATCH_BYTES": 33554432,
         "RELAY_BREAKER": False,
     },
-    "gateway": {"replicas": None, "readyWithoutDatabase": True, "resources": {"limits": {"memory": "2Gi"}}},
+    "gateway": {"replicas": None, "readyWithoutDatabase": False, "resources": {"limits": {"memory": "2Gi"}}},
     "dispatcher": {"replicas": 1, "resources": {"requests": {"cpu": 1}}},
     "migrate": {"resources": {"limits": {"memory": "512Mi"}}},
     "cronJobs": {

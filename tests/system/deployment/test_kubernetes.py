@@ -95,3 +95,8 @@ def test_base_keeps_its_released_selector(manifests, role):
     """Kubernetes rejects a change to an existing Deployment's selector."""
     selector = find(yaml.safe_load_all(manifests), "Deployment", role)["spec"]["selector"]
     assert selector == {"matchLabels": {"app.kubernetes.io/name": "relay", "app.kubernetes.io/component": role}}
+
+
+def test_gateways_stay_in_the_service_without_the_database(manifests):
+    gateway = find(list(yaml.safe_load_all(manifests)), "Deployment", "gateway")
+    assert pod_of(gateway)["containers"][0]["readinessProbe"]["httpGet"]["path"] == "/healthz"

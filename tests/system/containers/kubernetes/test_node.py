@@ -137,9 +137,9 @@ def rotate_password(node):
 
 
 def restart_database(node, api, traffic):
-    """Keep the database away for so long that the default probe would take the gateways out of the Service."""
+    """Keep the database away for so long that a probe of the database would take the gateways out of the Service."""
     node.kubectl("scale", "--replicas=0", *POSTGRES)
-    wait_until("the default probe fails", lambda: api.get("/readyz?for=intake").status_code == 503)
+    wait_until("the database check fails", lambda: api.get("/readyz?for=intake").status_code == 503)
     traffic.wait_for_more_requests(80)  # They take at least 20 seconds, which is four probes.
     assert node.get("deployment", "relay-gateway")["status"].get("readyReplicas") == 2
     node.kubectl("scale", "--replicas=1", *POSTGRES)
