@@ -37,6 +37,19 @@ def cases(profile):
     ]
 
 
+def options_for(profile):
+    """Return the options that `verify` needs to accept a profile."""
+    return {"profile": "github"} if profile == "github" else {}
+
+
+def unnamed_github_cases():
+    """Yield requests in GitHub's format, which are invalid unless the caller names it."""
+    yield BODY, signed(SignatureProfile.GITHUB), NEW.expose(), False
+    expired = signed(SignatureProfile.RELAY, age=30 * 86_400, secrets=(NEW,))
+    moved = {"X-Hub-Signature-256": expired["Relay-Signature"].replace("v1=", "sha256=")}
+    yield f"{expired['Relay-Timestamp']}.".encode() + BODY, moved, NEW.expose(), False
+
+
 def ed25519_cases():
     """Yield cases like those of `cases`."""
     new, old, other = PUBLIC_KEYS

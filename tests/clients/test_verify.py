@@ -6,13 +6,20 @@ import pytest
 
 from relay.domain.endpoints.config import SignatureProfile
 from relay_client import InvalidSignature, verify
-from tests.clients.signed import BODY, NEW, PROFILES, cases, signed
+from tests.clients.signed import BODY, NEW, PROFILES, cases, options_for, signed, unnamed_github_cases
 
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_accepts_only_valid_requests(profile):
     for body, headers, secret, is_valid in cases(profile):
         with nullcontext() if is_valid else pytest.raises(InvalidSignature):
+            verify(body, headers, secret, **options_for(profile))
+
+
+def test_request_cannot_choose_the_format_without_a_timestamp():
+    for body, headers, secret, _ in unnamed_github_cases():
+        verify(body, headers, secret, profile="github")
+        with pytest.raises(InvalidSignature):
             verify(body, headers, secret)
 
 
@@ -35,4 +42,4 @@ def test_an_empty_secret_is_an_error(secret):
 @pytest.mark.parametrize("profile", PROFILES)
 def test_whitespace_around_a_secret_is_ignored(profile):
     for pattern in ("{}\n", " {}\r\n", "\ufeff{}"):
-        verify(BODY, signed(profile), pattern.format(NEW.expose()))
+        verify(BODY, signed(profile), pattern.format(NEW.expose()), **options_for(profile))

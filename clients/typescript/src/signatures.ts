@@ -15,7 +15,7 @@ const MAX_ED25519_SIGNATURES = 16;
 export interface VerifyOptions {
   /** The maximum difference between the signature's timestamp and this clock, in seconds. The default is 300. */
   tolerance?: number;
-  /** Accept only this signature profile. By default, the headers determine it. */
+  /** Accept only this signature profile. By default, the headers determine it, but never choose `github`. */
   profile?: Profile;
 }
 
@@ -62,7 +62,12 @@ export function findCandidates(
   const profile = options?.profile;
   const found = parse(lowered).filter((each) => each.signatures.length && (!profile || profile === each.profile));
   if (!found.length) throw new InvalidSignature("The request has no signature.");
-  return found.flatMap((signed) => {
+  // Otherwise, an expired signature of another profile could pass as one without a timestamp.
+  const allowed = profile ? found : found.filter((each) => each.profile !== "github");
+  if (!allowed.length) {
+    throw new InvalidSignature(`The signature has GitHub's format. To accept it, pass { profile: "github" }.`);
+  }
+  return allowed.flatMap((signed) => {
     const message = concat(utf8(signed.prefix), raw);
     const keys = signed.isEd25519
       ? publicKeys.map((each) => fromBase64(each.replace(/^whpk_/, "")))

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from scripts import generate_typescript
-from tests.clients.signed import PROFILES, cases, ed25519_cases
+from tests.clients.signed import PROFILES, cases, ed25519_cases, options_for, unnamed_github_cases
 from tests.support.doc_blocks import block
 from tests.support.installation import api, free_port
 from tests.support.releases import PREVIOUS, ROOT, ReleasedCode
@@ -62,8 +62,8 @@ def install(source, directory):
 
 
 def write_signed_requests(directory, extra=()):
-    signed = [(body.hex(), *rest) for profile in PROFILES for body, *rest in cases(profile)]
-    signed += [(body.hex(), *rest) for body, *rest in extra]
+    signed = [(body.hex(), *rest, options_for(profile)) for profile in PROFILES for body, *rest in cases(profile)]
+    signed += [(body.hex(), *rest, None) for body, *rest in (*unnamed_github_cases(), *extra)]
     (directory / "signed.json").write_text(json.dumps(signed))
 
 

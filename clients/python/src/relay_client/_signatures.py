@@ -44,8 +44,8 @@ def verify(
     """Raise `InvalidSignature` unless the request was signed with `secret` within `tolerance` seconds of now.
 
     `body` is the raw request body. Header names can have any case. During a rotation, `secret` can be a list. The
-    headers determine the signature profile, unless you restrict it with `profile`. For Ed25519, `secret` is the
-    `whpk_` public key.
+    headers determine the signature profile, unless you restrict it with `profile`. GitHub's format has no timestamp,
+    so it counts only with `profile="github"`. For Ed25519, `secret` is the `whpk_` public key.
     """
     secrets: list[Any] = [secret] if isinstance(secret, str) else list(secret or ())
     if not secrets or not all(isinstance(each, str) and each.strip() for each in secrets):
@@ -64,6 +64,11 @@ def verify(
     candidates = [each for each in _parse(lowered) if each.signatures and profile in (None, each.profile)]
     if not candidates:
         raise InvalidSignature("The request has no signature.")
+    if profile is None:
+        # Otherwise, an expired signature of another profile could pass as one without a timestamp.
+        candidates = [each for each in candidates if each.profile != "github"]
+        if not candidates:
+            raise InvalidSignature('The signature has GitHub\'s format. To accept it, pass profile="github".')
     valid = [
         each
         for each in candidates

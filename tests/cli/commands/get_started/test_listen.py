@@ -100,7 +100,7 @@ def test_request_has_the_endpoints_signature_and_relays(shell, send, handler, ad
     assert (done.returncode, line["signature"], line["response_body"]) == (0, profile, None)
     verify(request.body, request.headers, ready["secret"], profile="relay")
     own = [(name, value) for name, value in request.headers if not name.startswith("Relay-")]
-    verify(request.body, own, ready.get("public_key", ready["secret"]))
+    verify(request.body, own, ready.get("public_key", ready["secret"]), profile=profile)
 
 
 def test_signature_option_selects_one_profile(shell, send, handler, add_endpoint):

@@ -46,9 +46,9 @@ flaky.close();
 assert.equal(new Set(attempts.map((each) => each.request)).size, 1);
 assert.ok(attempts[2].at - attempts[1].at >= 990);
 
-for (const [hex, headers, secret, isValid] of JSON.parse(readFileSync("signed.json", "utf8"))) {
+for (const [hex, headers, secret, isValid, options] of JSON.parse(readFileSync("signed.json", "utf8"))) {
   for (const given of [headers, new Headers(headers)]) {
-    const check = () => verify(Buffer.from(hex, "hex"), given, secret);
+    const check = () => verify(Buffer.from(hex, "hex"), given, secret, options);
     if (isValid) check();
     else assert.throws(check, InvalidSignature);
   }

@@ -13,9 +13,9 @@ const load = (replaced) => runInNewContext(`${readFileSync("bundle.js")}; client
 test("both functions verify every profile, whatever whitespace surrounds the secret", async () => {
   const { verifyAsync, InvalidSignature } = load();
   for (const check of [verifyAsync, async (...given) => verify(...given)]) {
-    for (const [hex, headers, secret, isValid] of JSON.parse(readFileSync("signed.json"))) {
+    for (const [hex, headers, secret, isValid, options] of JSON.parse(readFileSync("signed.json"))) {
       for (const given of [secret, [secret].flat().map((each) => `\ufeff ${each}\r\n`)]) {
-        const result = check(Uint8Array.from(Buffer.from(hex, "hex")).buffer, new Headers(headers), given, null);
+        const result = check(Uint8Array.from(Buffer.from(hex, "hex")).buffer, new Headers(headers), given, options);
         await (isValid ? result : assert.rejects(result, InvalidSignature));
       }
     }
