@@ -148,6 +148,11 @@ def test_kubernetes_variables_are_ignored(name: str) -> None:
     assert read({name: "tcp://10.0.0.1:8080"}) == read({})
 
 
+@pytest.mark.parametrize("name", ["RELAY_PORT", "RELAY_PORT_HTTP"])
+def test_guessed_port_setting_is_rejected(name: str) -> None:
+    assert name in errors_of({name: "9000"})
+
+
 def test_blank_variable_counts_as_unset() -> None:
     settings = read({"RELAY_WORKERS": "  ", "DATABASE_URL": ""})
     assert settings == read({})

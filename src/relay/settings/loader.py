@@ -59,9 +59,7 @@ _SHELL_SYNTAX = {
 }
 
 # Kubernetes and Docker inject "service link" variables, such as `RELAY_SERVICE_HOST` and `RELAY_PORT_8080_TCP`.
-_LINK_BY_NAME = re.compile(
-    r"RELAY_(SERVICE_.*|PORT(_.*)?)|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?"
-)
+_LINK_BY_NAME = re.compile(r"RELAY_SERVICE_.*|.+_SERVICE_(HOST|PORT(_.+)?)|.+_PORT_\d+_(TCP|UDP|SCTP)(_.+)?")
 _LINK_BY_VALUE = re.compile(r"[^=]+_(PORT=(tcp|udp|sctp)://.+|NAME=/.+/.+)")
 """A service link that only its value identifies, such as `RELAY_GATEWAY_PORT=tcp://10.0.0.1:8080`.
 
