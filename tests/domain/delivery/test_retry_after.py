@@ -53,7 +53,8 @@ def test_huge_number_is_capped(digits: int) -> None:
         "-5",
         "-1",
         "+5",
-        "1.5",
+        "1.",
+        "1.5.0",
         "1,5",
         "1e3",
         "0x10",
@@ -139,3 +140,8 @@ def test_parse_never_raises_or_returns_negative(text: str) -> None:
     wait = parse(text, NOW)
 
     assert wait is None or (isfinite(wait) and wait >= 0)
+
+
+@pytest.mark.parametrize(("text", "seconds"), [("600.0", 600), ("1.5", 1.5), (" 0.25 ", 0.25)])
+def test_decimal_seconds_count(text: str, seconds: float) -> None:
+    assert parse(text, NOW) == seconds

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from relay.domain.delivery import retry_after
 from relay.domain.delivery.request import PlatformStatus, SendResult
 
 _MAX_DETAIL_LENGTH = 300
@@ -30,9 +31,8 @@ def with_retry_after(result: SendResult, requested: object) -> SendResult:
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
     seconds = math.ceil(min(requested, MAX_RETRY_AFTER_SECONDS))
-    # Twelve digits already exceed the maximum, and `int` rejects a very long number.
     for name, value in result.headers:
-        if name == "retry-after" and value.isascii() and value.isdigit() and int(value[:12]) >= seconds:
+        if name == "retry-after" and (retry_after.parse_seconds(value) or 0) >= seconds:
             return result
     return result._replace(headers=(("retry-after", str(seconds)), *result.headers))
 
