@@ -25,7 +25,7 @@ def test_only_the_default_port_is_accepted(chat, url):
 
 
 def test_govslack_is_refused():
-    assert SLACK.pasted_url_error("https://hooks.slack-gov.com/services/T01/B02/abc")
+    assert "GovSlack" in SLACK.pasted_url_error("https://hooks.slack-gov.com/services/T01/B02/abc")
 
 
 @pytest.mark.parametrize("path", ["triggers/T01/42", "workflows/T01/A02/42"])

@@ -30,6 +30,7 @@ _MAX_TEXT_LENGTH = 4000
 _NO_FORMATTING = {"mrkdwn": False, "unfurl_links": False, "unfurl_media": False}
 
 _MENTION_START = re.compile("<(?=[!@#])")  # As in <!channel>, <@U123> or <#C123>.
+_GOVSLACK = re.compile(r"https?://(?:[\w-]+\.)*slack-gov\.com", re.IGNORECASE)
 _WEBHOOK = re.compile(r"[TE][A-Z0-9]{1,31}/B[A-Z0-9]{1,31}")
 _TIMESTAMP = re.compile(r"[0-9]{1,12}\.[0-9]{6}")
 _ERROR_NAME = re.compile(rb"[a-z_]{1,64}")
@@ -84,13 +85,19 @@ class SlackDriver(ChatDriver):
         rf"/services/(?P<chat>{_WEBHOOK.pattern})/(?P<token>[\w-]+)/?(?P<query>\?.*|)",
         re.ASCII,
     )
-    # A workflow's URL takes any JSON, so it is an ordinary webhook. GovSlack's hosts are not supported.
+    # A workflow's URL takes any JSON, so it is an ordinary webhook.
     chat_urls = re.compile(
         r"https?://(?:[\w-]+\.)*slack(?:-gov)?\.com(?::\d+)?/(?!triggers/|workflows/)", re.IGNORECASE
     )
     message_fields = FIELDS
     finish_message = staticmethod(finish_message)
     log_redaction = ("/services/", re.compile(r"(?P<kept>/services/[TE][A-Z0-9]+/B[A-Z0-9]+/)[A-Za-z0-9._~-]+"))
+
+    def pasted_url_error(self, url: str) -> str | None:
+        error = super().pasted_url_error(url)
+        if error and _GOVSLACK.match(url):
+            return "Relay does not support GovSlack. It can post only to webhooks on hooks.slack.com."
+        return error
 
     def is_chat_id(self, text: str) -> bool:
         return _WEBHOOK.fullmatch(text) is not None
