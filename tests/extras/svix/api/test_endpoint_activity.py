@@ -88,6 +88,25 @@ def test_example_comes_from_the_schema_and_is_counted(api, receiver):
     assert api.get(f"{ENDPOINT}/stats", params={"until": ago(hours=1).isoformat()}).json()["success"] == 0
 
 
+def test_example_index_chooses_the_example(api, receiver):
+    create(api, receiver.url())
+    api.post(
+        "/event-type", json={"name": "two", "description": "", "schemas": {"1": {"examples": [{"a": 1}, {"a": 2}]}}}
+    )
+
+    def send_example(index):
+        return api.post(f"{ENDPOINT}/send-example", json={"eventType": "two", "exampleIndex": index})
+
+    assert [send_example(index).status_code for index in (-1, 2, 1)] == [422, 400, 200]
+    assert receiver.wait_for(1, DEADLINE)[0].body == b'{"a":2}'
+
+
+def test_openapi_import_names_the_command(api):
+    response = api.post("/event-type/import/openapi", json={})
+    assert error_of(response) == (501, "not_implemented")
+    assert "relay apply" in response.json()["detail"]
+
+
 def test_example_keeps_its_digits(api, receiver):
     create(api, receiver.url())
     for count, (method, path) in enumerate([("POST", ""), ("PUT", "/rate"), ("PATCH", "/rate")], 1):

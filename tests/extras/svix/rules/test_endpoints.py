@@ -27,8 +27,9 @@ def test_operational_types_lose_their_prefix():
 
 
 def test_example_comes_from_the_first_version_that_has_one():
-    assert endpoints.schema_example(b'{"3": {"examples": [3]}, "1": {}, "2": {"examples": [{"a": 1}]}}') == b'{"a":1}'
-    assert endpoints.schema_example(None) is None
+    schemas = b'{"3": {"examples": [3]}, "1": {}, "2": {"examples": [{"a": 1}, 2]}}'
+    assert endpoints.schema_examples(schemas) == [b'{"a":1}', b"2"]
+    assert endpoints.schema_examples(None) == []
 
 
 def test_sensitive_and_masked_headers_are_hidden():

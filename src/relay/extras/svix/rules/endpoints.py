@@ -67,12 +67,12 @@ def subscribed_types(config: EndpointConfig) -> list[str] | None:
     return None if ALL in names else names
 
 
-def schema_example(schemas: bytes | None) -> bytes | None:
-    """Return the first example in an event type's schemas, which are a JSON object with one schema per version."""
+def schema_examples(schemas: bytes | None) -> list[bytes]:
+    """Return the examples of the first schema that has any. `schemas` is a JSON object with one schema per version."""
     for _, schema in sorted(decode_exact(schemas or "{}").items()):
         if isinstance(schema, dict) and (examples := schema.get("examples")):
-            return msgspec.json.encode(examples[0])
-    return None
+            return [msgspec.json.encode(example) for example in examples]
+    return []
 
 
 def split_headers(headers: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from pydantic import NonNegativeInt
+
 from relay.domain import ids as relay_ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.svix import ids
@@ -30,6 +32,7 @@ class _StatsQuery(Query):
 
 class _ExampleIn(Body):
     event_type: Identifier
+    example_index: NonNegativeInt | None = None
 
 
 @router.operation(f"GET {ENDPOINT}/stats", portal=True)
@@ -51,11 +54,12 @@ async def get_stats(request: Request) -> HttpResponse:
 @router.describe(responses.MessageOut, 200, 202, body=_ExampleIn)
 async def send_example(request: Request) -> HttpResponse:
     """Send an event type's example to the endpoint. Like Svix, this leaves the payload out of the response."""
-    event_type = (await request.json(_ExampleIn)).event_type
+    given = await request.json(_ExampleIn)
+    event_type = given.event_type
     client, endpoint = await path_endpoint(request)
-    accepted = await endpoints.send_example(client, endpoint.id, event_type)
+    accepted = await endpoints.send_example(client, endpoint.id, event_type, given.example_index or 0)
     if accepted is None:
-        raise error(400, "The event type has no example. Add `examples` to its schema.", "invalid_scheme")
+        raise error(400, "The event type has no such example. Add it to its schema's `examples`.", "invalid_scheme")
     return respond(
         {
             "id": ids.encode(ids.MESSAGE, relay_ids.parse(relay_ids.RECEIPT, accepted.receipt_id)),
