@@ -14,18 +14,17 @@ import pytest
 
 from relay.api_client import ApiClient
 from relay.cli.output.streams import Streams
-from relay.extras.forwarder import forwarder, publishing
+from relay.extras.forwarder import forwarder
 from relay.extras.forwarder.broker import Message
 from relay.extras.forwarder.items import MessageFormat
 from relay.extras.forwarder.progress import Progress
 from relay.extras.forwarder.window import MIB, Capacity
-from relay_client import Relay, RelayError, _forwarder, outbox
+from relay_client import Relay, RelayError, outbox
 from tests.support.outbox import count_rows, released_tables
-from tests.support.releases import RELEASES, ReleasedCode
+from tests.support.releases import PREVIOUS, ReleasedCode
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 
 EVENTS, BATCH, MAX_RUNS = 80, 25, 200
-WITHOUT_PREFIX_BATCHES = next(release for release in RELEASES if release.version == "0.11.0")
 # The fields that make Relay reject an event: while it parses, validates or writes it.
 FLAWS = ({"type": "not a type"}, {"type": "impossible"}, {"tenant": "unknown"}, {"event_id": "taken"})
 
@@ -104,7 +103,7 @@ def fleet(request, tmp_path_factory):
             relay.request("PUT", "/v1/schemas/impossible/v1", json={"type": "null"})
             relay.send("a", "first", idempotency_key="taken")
         if request.param == "mixed":
-            with ReleasedCode(WITHOUT_PREFIX_BATCHES, tmp_path_factory.mktemp("release")).running_in(installation):
+            with ReleasedCode(PREVIOUS, tmp_path_factory.mktemp("release")).running_in(installation):
                 urls.append(installation.gateway().url)
         yield SimpleNamespace(urls=urls, key=key)
 
@@ -112,8 +111,6 @@ def fleet(request, tmp_path_factory):
 @pytest.fixture(autouse=True)
 def short_waits(monkeypatch):
     monkeypatch.setattr(forwarder, "MIN_RETRY_SECONDS", 0)
-    for module in (publishing, _forwarder):
-        monkeypatch.setattr(module, "HEADS_ONLY_SECONDS", 0)
 
 
 def forward_outbox(network, dsn):

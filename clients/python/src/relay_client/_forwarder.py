@@ -36,9 +36,6 @@ PASS_SECONDS = 2.0
 
 PASS_BYTES = 4 * 1024 * 1024
 
-HEADS_ONLY_SECONDS = 60.0
-"""How long to post only heads after a 400, which is how a gateway before 0.12.0 rejects `?atomic=prefix`."""
-
 # `InternalError` includes a read-only server and a transaction that the server ended for idling.
 _OUTAGES = (psycopg.OperationalError, psycopg.InternalError, RelayError)
 
@@ -109,7 +106,6 @@ class Forwarder:
         self._yielding_keys: set[str] = set()
         self._next_key_yield = 0.0
         self._max_followers = batch_size  # Drops to 0 after a failure, and doubles with each accepted request.
-        self._heads_only_until = 0.0
         self._accepted = 0
         self._failures = 0
 
@@ -221,8 +217,6 @@ class Forwarder:
         return {row[0]: to_event(row[1:]) for row in rows}
 
     def _choose_followers(self, pending: dict[int, Event], heads: dict[object, int]) -> list[int]:
-        if time.monotonic() < self._heads_only_until:
-            return []
         followers = (row_id for row_id, event in pending.items() if heads[_sequence(row_id, event)] != row_id)
         return list(islice(followers, self._max_followers))
 
@@ -233,8 +227,6 @@ class Forwarder:
             results = self._relay._run(self._operations.send_batch(events, "?atomic=prefix"))
         except (RelayError, InvalidPayload) as error:
             log.debug("Posting one row of each ordering key, because a batch failed: %s", error)
-            if isinstance(error, APIError) and error.status == 400:
-                self._heads_only_until = time.monotonic() + HEADS_ONLY_SECONDS
             results = []
         count = len(list(takewhile(lambda result: isinstance(result, Accepted), results)))
         self._delete(current, row_ids[:count])
