@@ -34,7 +34,7 @@ async def test_customer_adds_and_edits_a_listed_queue(harness, organization):
 async def test_order_warning_names_no_option_that_the_form_lacks(harness, organization):
     ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
     organization.act_in("ada")
-    created = await harness.create(**QUEUE | {"url": QUEUE["url"] + ".fifo"})
+    created = await harness.create(**QUEUE | {"url": QUEUE["url"] + ".fifo"}, ordering="none")
     ada.ids["endpoints"] = created["id"]
     for path in ("", "/edit"):
         (warning,) = (await ada.open("GET", f"{BASE}/endpoints/{{id}}{path}")).texts("data-warning")

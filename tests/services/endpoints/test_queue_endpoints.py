@@ -33,20 +33,43 @@ async def test_only_a_compatible_server_names_its_own_regions(harness):
     await harness.create(**aws("sqs", region="us-iso-east-1"))
 
 
-async def test_a_destination_that_keeps_order_warns_until_the_endpoint_is_ordered(harness):
+def order_of(endpoint):
+    return endpoint["ordering"], endpoint["on_dead_letter"]
+
+
+async def test_a_destination_that_keeps_order_is_ordered_by_default(harness):
     for each in (aws("sqs", "a.fifo"), aws("sns", "a.fifo"), aws("kinesis"), BROKER, RABBITMQ):
         created = await harness.create(**each)
-        assert (created["ordering"], created["rate_per_second"], len(created["warnings"])) == ("none", 1000, 1)
-        for ordering, count in (("key", 0), ("endpoint", 0), ("none", 1)):
-            assert len((await change(harness, created, ordering=ordering)).json()["warnings"]) == count
+        assert order_of(created) == ("key", "skip")
+        assert (created["rate_per_second"], created["warnings"]) == (1000, [])
+        unordered = (await change(harness, created, ordering="none")).json()
+        assert len(unordered["warnings"]) == 1
     for each in (QUEUE, aws("sns"), aws("eventbridge", "a.fifo"), aws("s3"), {"url": URL}):
-        assert (await harness.create(**each))["warnings"] == []
+        created = await harness.create(**each)
+        assert order_of(created) == ("none", "block")
+        assert created["warnings"] == []
 
 
-async def test_apply_warns_about_ordering(harness):
-    endpoints = {"plain": BROKER, "ordered": BROKER | {"ordering": "key"}}
-    warnings = (await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": endpoints}})).json()["warnings"]
-    assert [each.partition(":")[0] for each in warnings if "ordering" in each] == ["plain"]
+async def test_the_caller_and_the_organization_override_a_destinations_ordering(harness):
+    body = {"name": "x", "kind": "organization", "endpoint_defaults": {"on_dead_letter": "block"}}
+    tenant = (await harness.send("POST", "/v1/tenants", body)).json()
+    harness.default_headers.append(("Relay-Tenant", tenant["id"]))
+    assert order_of(await harness.create(**BROKER)) == ("key", "block")
+    assert order_of(await harness.create(**BROKER, ordering="none", on_dead_letter="skip")) == ("none", "skip")
+
+
+@pytest.mark.parametrize("reset_omitted", [False, True])
+async def test_an_apply_keeps_the_omitted_ordering_of_a_destination_that_keeps_order(harness, reset_omitted):
+    unordered = {"ordering": "none", "on_dead_letter": "block"}
+    first = {"broker": BROKER | unordered, "moved": QUEUE}
+    await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": first}})
+
+    second = {"broker": BROKER, "moved": aws("sqs", "a.fifo"), "new": BROKER}
+    body = {"config": {"endpoints": second}, "reset_omitted": reset_omitted}
+    assert (await harness.send("POST", "/v1/config/apply", body)).json()["omitted"] == []
+
+    orders = {each["name"]: order_of(each) for each in (await harness.get(ENDPOINTS)).json()["data"]}
+    assert orders == {"broker": ("none", "block"), "moved": ("none", "block"), "new": ("key", "skip")}
 
 
 @pytest.mark.parametrize("error", ["silence_timeout", "total_timeout", "reset"])

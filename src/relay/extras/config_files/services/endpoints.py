@@ -359,6 +359,10 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     defaults = default_fields(ctx, tenant, old, entry, has_vendor_source)
     if endpoint.public_key:  # It signs with an Ed25519 key.
         defaults.pop("hmac", None)
+    driver = DRIVERS[old.transport]
+    if driver.keeps_order(old.url) or driver.keeps_order(str(entry.get("url", ""))):
+        # The endpoint may have begun unordered. A reset would slow its busy keys, or stop them from blocking.
+        del defaults["ordering"], defaults["on_dead_letter"]
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
         # A default `max_in_flight` follows `adaptive_concurrency`, so it needs no report or reset.
         current["max_in_flight"] = defaults["max_in_flight"]
@@ -367,7 +371,7 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
 
     # A change merges some objects instead of replacing them, so the fields inside those need defaults too.
     nested_defaults = dict(_SCRIPT_DEFAULTS)
-    if has_vendor_source and DRIVERS[old.transport].is_webhook:
+    if has_vendor_source and driver.is_webhook:
         handler = tenant_handler_defaults(ctx, tenant)
         was_handler = is_linked_to_vendor(endpoint) or source == old.source
         current |= to_jsonable_python(handler.starting_rules(rules_of(old), was_handler=was_handler))

@@ -140,9 +140,8 @@ def default_values(
 ) -> dict[str, Any]:
     """Return the options that a new endpoint would get. `inherited` holds its organization's defaults."""
     rejected = dict(option_errors(driver, inherited))
-    chosen = {name: value for name, value in inherited.items() if name not in rejected}
-    transport_defaults = driver.defaults_for(url) if url else driver.defaults
-    chosen |= transport_defaults
+    usable = inherited.keys() - rejected.keys() - driver.defaults.keys()
+    chosen = {**driver.defaults_for(url), **{name: inherited[name] for name in usable}}
     in_flight = default_in_flight(deps, adaptive=bool(chosen.get("adaptive_concurrency")))
     built_in = {option.name: option.default for option in OPTIONS}
     return {**built_in, "max_in_flight": in_flight, "retry": None, **chosen}
