@@ -10,10 +10,12 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.auth.audit import AuditActor
+from relay.domain.auth.revocations import SECRET
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, Transformation
 from relay.domain.transformations.script import Script
 from relay.store.auth.credentials import CredentialStore
+from relay.store.config_files.applied import AppliedStore
 from relay.store.db.calls import Connection
 from relay.store.db.database import Database
 from relay.store.erasure.expiry import PayloadExpiry
@@ -87,6 +89,15 @@ async def test_revoked_secrets_stay_revoked(source, target, database_dsn, target
     moved = await target.endpoints.revoked_secrets(TENANT, endpoint_id)
     assert moved.fingerprints
     assert moved == await store.revoked_secrets(TENANT, endpoint_id)
+
+
+async def test_applied_secrets_stay_on_record(source, target, database_dsn, target_dsn):
+    endpoint_id = await source.add_endpoint(tenant=TENANT)
+    name = (await source.endpoints.get(TENANT, endpoint_id)).config.name
+    await AppliedStore(source.database, source.vault, TENANT).record_endpoint(name, None, {SECRET: {Secret("old")}})
+    assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
+    moved = await AppliedStore(target.database, target.vault, TENANT).secrets(endpoint_id)
+    assert moved.matches(SECRET, {Secret("old")})
 
 
 async def test_vendor_sources_keep_their_urls_and_secrets(source, target, database_dsn, target_dsn):

@@ -49,5 +49,8 @@ async def wait_until_blocked(task, holder):
 
 
 async def forget_applies(harness):
-    """Make the endpoints' fields look as if no apply had set them."""
+    """Make the fields and secrets look as if no apply had recorded them."""
     await harness.sql("update endpoints set applied_fields = '{}'")
+    await harness.sql("update sources set applied_fields = '{}'")
+    await harness.sql("update tenants set applied_fields = '{}'")
+    await harness.sql("delete from secrets where id = applied_secrets_id(id)")

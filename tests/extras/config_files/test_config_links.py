@@ -59,8 +59,8 @@ async def test_forward_to_moves_its_handler_takes_options_and_survives_a_rename(
     assert await apply(harness, moved | {"endpoints": {"pay": {"burst": 3}}}) == ["change endpoints pay"]
     assert await fields(harness, "pay", "url", "burst") == [f"{URL}/new", 3]
     await harness.send("PATCH", f"/v1/endpoints/{(await listed(harness, '/v1/endpoints'))['pay']['id']}", {"name": "b"})
-    assert await apply(harness, moved | {"endpoints": {}}, prune=True) == ["change endpoints b"]
-    assert await fields(harness, "b", "url") == [f"{URL}/new"]
+    assert await apply(harness, moved | {"endpoints": {}}, prune=True) == []
+    assert await fields(harness, "b", "url", "burst") == [f"{URL}/new", 3]
 
 
 @pytest.mark.parametrize(

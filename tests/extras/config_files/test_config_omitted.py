@@ -3,7 +3,7 @@
 import pytest
 
 from tests.extras.config_files.applying import ENDPOINTS, URL, apply, export, forget_applies
-from tests.services.sources.management import authenticate, create_vendor
+from tests.services.sources.management import authenticate, create_vendor, patch
 
 CODE = "function handler(webhook) { return webhook; }"
 DELETIONS = [
@@ -30,16 +30,68 @@ async def omitted(harness, config):
     return {" ".join(each["path"]): set(each["fields"]) for each in result["omitted"]}
 
 
-@pytest.mark.parametrize(("kept", "deleted"), [each[1:] for each in DELETIONS if each[0] == "endpoints"])
-async def test_field_that_leaves_an_endpoints_entry_is_reset(harness, kept, deleted):
-    await send(harness, {"endpoints": {"a": kept | deleted, "new": kept}})
-    short = {"endpoints": {"a": kept}}
+@pytest.mark.parametrize(("section", "kept", "deleted"), [each for each in DELETIONS if each[0] != "event_types"])
+async def test_field_that_leaves_an_entry_is_reset(harness, section, kept, deleted):
+    await authenticate(harness)
+    await send(harness, {section: {"a": kept | deleted, "new": kept}})
+    short = {section: {"a": kept}}
     for dry_run in (True, False):
         result = await send(harness, short, dry_run=dry_run)
         (change,) = result["changes"]
         assert ({each["field"] for each in change["fields"]}, result["omitted"]) == (set(deleted), [])
-    exported = (await export(harness))["endpoints"]
+    exported = (await export(harness))[section]
     assert exported["a"] == exported["new"]
+
+
+async def test_a_sources_field_that_no_apply_set_is_kept(harness):
+    await authenticate(harness)
+    config = {"sources": {"a": {"provider": "token"}}}
+    await send(harness, config)
+    (source,) = (await harness.get("/v1/sources")).json()["data"]
+    await patch(harness, source, type_prefix="eu")
+    assert await apply(harness, config) == []
+    assert await omitted(harness, config) == {"sources a": {"type_prefix"}}
+
+
+async def enter_organization(harness):
+    tenant = (await harness.send("POST", "/v1/tenants", {"name": "x", "kind": "organization"})).json()
+    harness.default_headers[:] = [("Relay-Tenant", tenant["id"])]
+    return f"/v1/tenants/{tenant['id']}"
+
+
+@pytest.mark.parametrize("shorter", [{}, {"portal": {}, "endpoint_defaults": {}}])
+async def test_deleted_settings_are_reset_except_default_channels_and_limits(harness, shorter):
+    path = await enter_organization(harness)
+    expected = (await export(harness))["settings"]
+    settings = {
+        "strict_schemas": True,
+        "portal": {"frame_ancestors": ["https://old.example.com"]},
+        "endpoint_defaults": {"timeout_seconds": 3, "channels": ["v2"]},
+        "restrict_customer_keys": False,
+        "limits": {"max_endpoints": 5},
+    }
+    await send(harness, {"settings": settings})
+    await harness.send("PATCH", path, {"portal": {"name": "From the console"}})
+    assert await apply(harness, {"endpoints": {}}) == []
+
+    assert await apply(harness, {"settings": shorter}) == ["change settings"]
+
+    expected["portal"]["name"] = "From the console"
+    expected["endpoint_defaults"]["channels"] = ["v2"]
+    expected["restrict_customer_keys"] = False
+    assert (await export(harness))["settings"] == expected
+    assert (await harness.get(path)).json()["limits"]["max_endpoints"] == 5
+    assert await apply(harness, {"settings": shorter}) == []
+
+
+async def test_a_deleted_setting_that_the_key_cannot_change_is_only_reported(harness):
+    await send(harness, {"settings": {"strict_schemas": True, "notify_after_seconds": 600}})
+    key = (await harness.send("POST", "/v1/keys", {"name": "ci", "scopes": ["admin"]})).json()
+    harness.default_headers[:] = [("Authorization", f"Bearer {key['secret']}")]
+    result = await send(harness, {"settings": {}})
+    (change,) = result["changes"]
+    assert [each["field"] for each in change["fields"]] == ["notify_after_seconds"]
+    assert result["omitted"] == [{"path": ["settings"], "fields": ["strict_schemas"]}]
 
 
 async def test_only_fields_of_the_last_apply_are_reset(harness):
@@ -67,7 +119,7 @@ async def test_deleted_parts_of_a_handlers_entry_are_reset(harness):
         "headers": {"Authorization": "hunter"},
     }
     await send(harness, {"sources": sources, "endpoints": {"a": full, "new": kept}})
-    for endpoints in ({"a": kept, "new": kept}, {"new": {}}):
+    for endpoints in ({"a": kept, "new": kept}, {"a": {}, "new": {}}):
         await send(harness, {"sources": sources, "endpoints": endpoints})
         exported = (await export(harness))["endpoints"]
         assert exported["a"] == exported["new"] | {"source": "a"}
@@ -98,8 +150,7 @@ async def test_deleted_fields_are_named_and_reset_to_those_of_a_new_entry(harnes
 
 
 async def test_settings_and_merged_objects_are_reset(harness):
-    tenant = (await harness.send("POST", "/v1/tenants", {"name": "x", "kind": "organization"})).json()
-    harness.default_headers[:] = [("Relay-Tenant", tenant["id"])]
+    path = await enter_organization(harness)
     initial = (await export(harness))["settings"]
     settings = {"strict_schemas": True, "portal": {"name": "A", "color": "#ffffff"}, "limits": {"max_endpoints": 5}}
     settings["endpoint_defaults"] = {"timeout_seconds": 3}
@@ -114,7 +165,7 @@ async def test_settings_and_merged_objects_are_reset(harness):
     assert await omitted(harness, short) == {}
     assert await apply(harness, {"settings": {}}, reset_omitted=True) == ["change settings"]
     assert (await export(harness))["settings"] == initial
-    assert (await harness.get(f"/v1/tenants/{tenant['id']}")).json()["limits"]["max_endpoints"] == 5
+    assert (await harness.get(path)).json()["limits"]["max_endpoints"] == 5
 
 
 async def test_limit_that_follows_adaptive_concurrency_is_not_omitted(harness):

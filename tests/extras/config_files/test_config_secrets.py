@@ -6,8 +6,8 @@ from datetime import datetime, timedelta
 import pytest
 
 from tests.extras.config_files.applying import URL
-from tests.services.sources.management import SOURCES, authenticate, patch
-from tests.services.sources.vendor_sources import rotate, secrets
+from tests.services.sources.management import authenticate
+from tests.services.sources.vendor_sources import rotate
 
 ONE, TWO, THREE = ("whsec_" + letter * 32 for letter in "ABC")
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")
@@ -28,8 +28,7 @@ async def show(harness, section):
 async def apply(harness, section, secret, **fields):
     """Apply a secret, and return what its warnings refer to. A dry run must predict them."""
     config = {section: {"a": {**ENTRIES[section], "secret": secret, **fields}}}
-    audit = (await harness.get("/v1/audit")).json()["data"]
-    known = {each["at"]: "outside change" for each in audit}
+    known = {}
     for each in (await harness.get(f"/v1/{section}")).json()["data"]:
         known[each["previous_secret_expires_at"]] = "ended overlap"
     dry, real = [
@@ -50,12 +49,6 @@ async def apply(harness, section, secret, **fields):
     return [*map(classify, real)]
 
 
-async def replace_outside(harness, section, secret, **fields):
-    path = f"/v1/{section}/{(await show(harness, section))['id']}"
-    action = "rotate" if path.startswith(SOURCES) else "rotate-secret"
-    assert (await harness.send("POST", f"{path}/{action}", {"secret": secret, **fields})).status == 200
-
-
 @both_sections
 async def test_a_rotation_names_its_overlap_and_a_second_one_the_overlap_that_it_ends(harness, section):
     warnings = [await apply(harness, section, each) for each in (ONE, TWO, TWO, THREE)]
@@ -63,33 +56,10 @@ async def test_a_rotation_names_its_overlap_and_a_second_one_the_overlap_that_it
 
 
 @both_sections
-async def test_only_the_stale_file_is_blamed_for_undoing_a_rotation(harness, section):
+async def test_a_file_that_returns_to_its_previous_secret_is_told_so(harness, section):
     await apply(harness, section, ONE)
-    await replace_outside(harness, section, TWO)
-    assert await apply(harness, section, ONE) == ["outside change", "other", "new overlap"]
-    assert await apply(harness, section, TWO) == ["other", "new overlap"]
-
-
-async def test_restoring_a_sources_earlier_revocation_warns_and_the_remedy_revokes_it_again(harness):
-    await apply(harness, "sources", ONE)
-    source = await show(harness, "sources")
-    await patch(harness, source, secret=THREE)
-    await patch(harness, source, secret=TWO)
-    await patch(harness, source, keep_rejected=False)
-    assert await apply(harness, "sources", ONE) == ["outside change", "new overlap"]
-    assert await apply(harness, "sources", TWO) == ["other", "new overlap"]
-    await patch(harness, source, secret=TWO)
-    assert await secrets(harness, source) == [TWO]
-
-
-async def test_restoring_an_endpoints_earlier_revocation_warns_and_the_remedy_revokes_it_again(harness):
-    await apply(harness, "endpoints", ONE)
-    await replace_outside(harness, "endpoints", THREE, overlap_seconds=0)
-    await replace_outside(harness, "endpoints", TWO, overlap_seconds=0)
-    assert await apply(harness, "endpoints", ONE) == ["outside change", "new overlap"]
-    await apply(harness, "endpoints", TWO)
-    assert await apply(harness, "endpoints", TWO, overlap_seconds=0) == []
-    assert await apply(harness, "endpoints", ONE) == ["new overlap"]
+    await apply(harness, section, TWO)
+    assert await apply(harness, section, ONE) == ["other", "new overlap"]
 
 
 async def test_a_sources_first_secret_replaces_nothing(harness):
@@ -102,7 +72,7 @@ async def test_a_secret_that_cannot_overlap_promises_no_overlap(harness):
     await apply(harness, "sources", "one", **entry)
     await rotate(harness, await show(harness, "sources"), secret="two")
     entry["hmac"]["key_encoding"] = "hex"
-    assert await apply(harness, "sources", "c0ffee", **entry) == ["outside change", "ended overlap", "other"]
+    assert await apply(harness, "sources", "c0ffee", **entry) == ["ended overlap", "other"]
 
 
 @pytest.mark.parametrize(("signature", "expected"), [("github", ["other"]), ("none", [])])

@@ -94,7 +94,7 @@ async def test_expect_every_is_changed_kept_and_cleared(harness):
     await create_source(harness, "a", provider="github")
     for entry, expected in [
         ({"expect_every_seconds": 9}, 9),
-        ({"id_from": "body:a"}, 9),
+        ({"id_from": "body:a", "expect_every_seconds": 9}, 9),
         ({"expect_every_seconds": None}, None),
     ]:
         assert [await apply(harness, {"sources": {"a": entry}}) for _ in range(2)] == [["change sources a"], []]

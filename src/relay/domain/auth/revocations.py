@@ -30,7 +30,7 @@ class Revocations:
     fingerprints: dict[FieldPath, set[str]] = field(default_factory=dict, repr=False)
 
     def has(self, path: FieldPath, secret: Secret) -> bool:
-        return _fingerprint(secret) in self.fingerprints.get(path, ())
+        return fingerprint(secret) in self.fingerprints.get(path, ())
 
     def after_change(self, replaced: SecretsByField, current: SecretsByField) -> Revocations:
         """Revoke the `replaced` secrets. A `current` secret is not revoked, even if it was before."""
@@ -38,14 +38,14 @@ class Revocations:
         for path, secrets in replaced.items():
             if revoked := secrets - current.get(path, set()):
                 fingerprints.pop(path, None)  # Move the field to the end.
-                fingerprints[path] = set(map(_fingerprint, revoked))
+                fingerprints[path] = set(map(fingerprint, revoked))
         kept = {}
         for path in list(fingerprints)[-MAX_FIELDS:]:
-            in_use = set(map(_fingerprint, current.get(path, ())))
+            in_use = set(map(fingerprint, current.get(path, ())))
             if remaining := fingerprints[path] - in_use:
                 kept[path] = remaining
         return Revocations(kept)
 
 
-def _fingerprint(secret: Secret) -> str:
+def fingerprint(secret: Secret) -> str:
     return sha256(secret.expose().encode()).hexdigest()

@@ -179,11 +179,6 @@ from jsonb_populate_record(null::endpoints, $masked_config::text::jsonb) c
 where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
--- name: set_applied_fields
--- parameters: tenant, name, fields text[]
--- index: endpoints_name or endpoints_every_name or endpoints_page
-update endpoints e set applied_fields = $fields where e.tenant = $tenant and e.name = $name and e.removed_at is null;
-
 -- name: lock_endpoints_for_apply
 -- parameters: tenant, ids uuid[]
 -- index:

@@ -103,8 +103,10 @@ with obsolete as materialized (
        or ((e.secret_id is not null or e.config_secret_id is not null) and removed.is_drained)
     limit $batch
     for no key update of e skip locked
-), deleted_revocations as (
-    delete from secrets k where k.id = any (array(select revocations_id(o.id) from obsolete o where o.is_drained))
+), deleted_fingerprints as (
+    delete from secrets k
+    where k.id = any (array(
+        select unnest(array[revocations_id(o.id), applied_secrets_id(o.id)]) from obsolete o where o.is_drained))
 )
 update endpoints e
 set previous_secret_id = null,
@@ -148,9 +150,11 @@ with obsolete as materialized (
     for no key update of s skip locked
 ), deleted_token_keys as (
     delete from secrets k where k.id = any (array(select o.id from obsolete o where o.removed_at is not null))
-), deleted_revocations as (
+), deleted_fingerprints as (
     delete from secrets k
-    where k.id = any (array(select revocations_id(o.id) from obsolete o where o.removed_at is not null))
+    where k.id = any (array(
+        select unnest(array[revocations_id(o.id), applied_secrets_id(o.id)]) from obsolete o
+        where o.removed_at is not null))
 )
 update sources s
 set previous_secret_id = null,

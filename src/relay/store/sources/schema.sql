@@ -43,7 +43,8 @@ create table sources (
     -- The tenant's next journal number at `removed_at` and at `taken_over_at`. Either can be unknown, and null.
     removed_number bigint,
     taken_over_number bigint,
-    losses jsonb  -- The recent outages that may have cost events. See `add_loss`.
+    losses jsonb,  -- The recent outages that may have cost events. See `add_loss`.
+    applied_fields text[] not null default '{}'  -- The fields of its entry in the last `relay apply` that listed it.
 );
 alter table sources add constraint sources_vendor_check check (
     provider is null

@@ -17,6 +17,7 @@ from functools import partial
 
 from pydantic_core import to_jsonable_python
 
+from relay.domain.auth.revocations import SECRET
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import mask_headers
@@ -35,7 +36,7 @@ from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import rules_of
 from relay.domain.endpoints.own_format import is_same_format
 from relay.domain.endpoints.routing_warnings import EndpointRouting
-from relay.extras.config_files.services import links, revoked
+from relay.extras.config_files.services import links, stale_secrets
 from relay.extras.config_files.services.endpoint_export import (
     ED25519_KEY_TYPE,
     MASKED_SECRET,
@@ -105,7 +106,8 @@ async def plan_endpoints(
                 plan.warnings.append(f"{name}: `overlap_seconds` has no effect without `secret`. Add the secret.")
             fields |= _exported_rules(ctx, plan, tenant, current, fields)
             if current:
-                prepared = await _plan_change(plan, tenant, snapshot, current, fields, overlap=overlap)
+                is_new_key = fields.get("secret") != entry.get("secret")
+                prepared = await _plan_change(plan, tenant, snapshot, current, fields, overlap, is_new_key=is_new_key)
             else:
                 prepared = await _plan_creation(plan, snapshot, fields, replacing)
             config = prepared.config
@@ -125,23 +127,6 @@ async def plan_endpoints(
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
     await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
-
-
-def plan_applied_fields(plan: Plan, existing: dict[str, Endpoint], entries: dict[str, Fields]) -> None:
-    """Remember each entry's fields, so that a later apply resets those that leave the file."""
-    for name, entry in entries.items():
-        stored = existing[name].applied_fields if name in existing else frozenset()
-        if (listed := _listed_fields(entry)) != stored:
-            plan.applied_fields[name] = sorted(listed)
-
-
-def _listed_fields(entry: Fields) -> set[str]:
-    """Return the names of an entry's fields, and of the parts of those that a change merges."""
-    listed = {name for name, value in entry.items() if value is not None}
-    for name in ("transformation", "retry"):
-        if isinstance(entry.get(name), dict):
-            listed.update(f"{name}.{part}" for part in entry[name])
-    return listed
 
 
 def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
@@ -197,11 +182,12 @@ async def _plan_creation(plan: Plan, snapshot: TenantSnapshot, fields: Fields, r
     driver = DRIVERS[validation.requested_transport(new)]
     given = Secret(new.secret.get_secret_value()) if new.secret else None
     signing = _with_signing(EndpointConfig(name=fields["name"], url=""), new)
-    if await revoked.skips_endpoint_secret(ctx, plan, None, signing, given):
+    if await stale_secrets.skips_endpoint_secret(ctx, plan, None, signing, given):
         new.secret = None
         del fields["secret"]
     prepared = await prepare_endpoint(ctx, None, new, snapshot)
     config = prepared.config
+    stale_secrets.record_first_credentials(plan, config)
 
     receiver_needs_secret = driver.signs and config.signature is not SignatureProfile.ED25519
     if new.secret is None and receiver_needs_secret and not config.sign_as_vendor:
@@ -231,30 +217,27 @@ async def _plan_change(
     snapshot: TenantSnapshot,
     endpoint: Endpoint,
     fields: Fields,
-    *,
     overlap: float | None,
+    *,
+    is_new_key: bool,
 ) -> PreparedEndpoint:
-    """Plan the changes to an existing endpoint's fields and secret."""
+    """Plan the changes to an existing endpoint's fields and secret. `is_new_key` means that `key_type` generated it."""
     ctx, old = snapshot.ctx, endpoint.config
     secret_request = _secret_request(fields.pop("secret", None), overlap)
-    if fields.pop("transport", old.transport) != old.transport:
-        raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
-    if "cancel_excluded" in fields:
-        raise invalid_field("cancel_excluded", "This is not a setting. Remove it, and apply with --cancel-excluded.")
-    nulls = {name for name in _OMITTED_IF_NULL if fields.get(name) is None}
-    fields = {name: value for name, value in fields.items() if name not in nulls}
+    fields = _changeable_fields(old, fields)
     fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
     requested = parse_body(EndpointChange, fields)
     if requested.headers:
         fields["headers"] = requested.headers = _with_plain_values(requested.headers, old)
 
-    # Keep the current secret and credentials in place of revoked ones.
+    # Keep the current secret and credentials in place of stale ones.
     signing = _with_signing(old, requested)
     secret = None if secret_request is None else validation.read_rotation(signing, secret_request)
-    if await revoked.skips_endpoint_secret(ctx, plan, endpoint, signing, secret):
+    has_file_secret = secret is not None and not is_new_key
+    if has_file_secret and await stale_secrets.skips_endpoint_secret(ctx, plan, endpoint, signing, secret):
         secret_request, secret, overlap = None, None, None
     prepared = await prepare_endpoint(ctx, endpoint, _with_choice(plan, requested), snapshot, secret=secret)
-    allowed = await revoked.without_revoked_credentials(ctx, plan, endpoint, prepared.config, fields)
+    allowed = await stale_secrets.without_stale_credentials(ctx, plan, endpoint, prepared.config, fields)
     if allowed != fields:
         fields = allowed
         requested = _with_choice(plan, parse_body(EndpointChange, fields))
@@ -266,6 +249,9 @@ async def _plan_change(
     if new.source is not None and "source" not in fields:
         plan.warnings.append(f"{new.name} keeps `source: {new.source}`, which the file omits. Export it again.")
 
+    path = ("endpoints", old.name)
+    if prepared.secret and not has_file_secret and not plan.is_generated(path):  # The entry made Relay choose one.
+        stale_secrets.record(plan, path, SECRET, {prepared.secret})
     _add_change(plan, endpoint, fields, prepared, secret)
     # A change of signature format can rotate the secret in the same step. Any other rotation is a separate step.
     if prepared.rotation and prepared.rotates_for_signature:
@@ -273,6 +259,16 @@ async def _plan_change(
     elif secret_request:
         await _plan_rotation(ctx, plan, endpoint, new, secret_request)
     return prepared
+
+
+def _changeable_fields(old: EndpointConfig, entry: Fields) -> Fields:
+    """Return the fields of an existing endpoint's entry that a request to change it accepts."""
+    if entry.get("transport", old.transport) != old.transport:
+        raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
+    if "cancel_excluded" in entry:
+        raise invalid_field("cancel_excluded", "This is not a setting. Remove it, and apply with --cancel-excluded.")
+    nulls = {name for name in _OMITTED_IF_NULL if entry.get(name) is None}
+    return {name: value for name, value in entry.items() if name not in nulls and name != "transport"}
 
 
 def _with_choice(plan: Plan, change: EndpointChange) -> EndpointChange:
@@ -305,7 +301,7 @@ async def _warn_of_signature_rotation(
     if overlap not in (None, rotation.overlap_seconds):
         raise invalid_field("overlap_seconds", "This change of signature decides the overlap. Omit the field.")
     current = await read_destination(ctx, endpoint)
-    await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, rotation.secret, rotation.overlap_seconds)
+    warn_of_endpoint_secret(ctx, plan, endpoint, current, new, rotation.secret, rotation.overlap_seconds)
     if (endpoint.config.hmac or new.hmac) and not rotation.overlap_seconds:
         plan.warnings.append(f"{new.name}: The old secret does not fit the new format, so it stops signing at once.")
 
@@ -335,7 +331,7 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
     rotate = partial(secret_changes.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
     plan.add("change", ("endpoints", new.name), rotate, diff(MASKED_SECRET, MASKED_SECRET, ["secret"]))
     if secret is not None:
-        await warn_of_endpoint_secret(ctx, plan, endpoint, current, new, secret, overlap)
+        warn_of_endpoint_secret(ctx, plan, endpoint, current, new, secret, overlap)
     if warning := rotation_warning(
         new.signature, new.hmac, overlap, is_overlapping=current.previous_secret is not None
     ):

@@ -107,7 +107,7 @@ class ConfigApplied(ResponseModel):
     kept: list[list[str]] = Field(
         default=[],
         exclude_if=lambda kept: not kept,
-        description="Present if entries keep a field because the file's value was revoked. Lists their paths.",
+        description="Present if entries keep a field because the file's secret was replaced. Lists their paths.",
         examples=[[["endpoints", "ledger"]]],
     )
     warnings: list[str] = Field(examples=[[]])

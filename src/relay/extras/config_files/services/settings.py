@@ -7,16 +7,18 @@ from dataclasses import replace
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import TenantConfig, initial_config
 from relay.domain.endpoints.default_format import FIELDS_WITH_DEFAULTS
+from relay.extras.config_files.services.applied import applied_store, plan_applied_fields
 from relay.extras.config_files.services.models import Fields
 from relay.extras.config_files.services.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
-from relay.services.credentials.tenants import change_tenant, require_changeable, with_fields
+from relay.services.credentials.tenants import NOTICE_FIELDS, change_tenant, require_changeable, with_fields
 from relay.services.endpoints.old_defaults import old_default_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.tenants import TenantRow
 from relay.web.auth.caller import require_scope
 
+_PATH = ("settings",)
 _IDENTITY = ("name", "kind", "uid")
 # The objects that a change merges field by field, instead of replacing them.
 _MERGED = ("endpoint_defaults", "portal")
@@ -60,12 +62,9 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
     for name in _IDENTITY:
         if name in given:
             raise invalid_field(name, "This field identifies the tenant. Set it with `relay admin tenants update`.")
-    defaults = _default_settings(ctx, tenant)
-    # Omitting `restrict_customer_keys` never changes it, because its default depends on the organization's age.
-    defaults["restrict_customer_keys"] = tenant.config.restrict_customer_keys
-    nested_defaults = {name: defaults[name] or {} for name in _MERGED}
-    # If the file omits a field that is not at its default, the plan either resets the field or reports it.
-    wanted = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), defaults, nested_defaults)
+    applied = await applied_store(ctx).settings_fields()
+    plan_applied_fields(plan, _PATH, given, applied, merged=_MERGED)
+    wanted = _resolve_omitted(ctx, plan, tenant, with_floats(given), applied)
     config = with_fields(ctx, tenant.config, parse_body(TenantChange, wanted))
     old, new = _settings(tenant), _settings(replace(tenant, config=config))
     changed_names = [name for name in differing(old, new) if name in wanted]
@@ -75,10 +74,25 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
             require_scope(ctx.caller, Scope.OPERATOR)
         change = parse_body(TenantChange, {name: wanted[name] for name in changed_names})
         differences = diff(old, new, changed_names)
-        plan.add("change", ("settings",), lambda client: change_tenant(client, tenant.id, change), differences)
+        plan.add("change", _PATH, lambda client: change_tenant(client, tenant.id, change), differences)
         if tenant.config.restrict_customer_keys and not config.restrict_customer_keys:
             plan.warnings.append(
                 "This lifts the restrictions on customers' API keys. To keep them, set `restrict_customer_keys: true`."
             )
         plan.warnings += await old_default_warnings(ctx, tenant, config)
     return config
+
+
+def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields, applied: frozenset[str]) -> Fields:
+    """Return the settings to apply. `applied` names those of the last apply, which are reset if `given` omits them."""
+    current, defaults = export_settings(tenant), _default_settings(ctx, tenant)
+    # Omitting `restrict_customer_keys` never changes it, because its default depends on the organization's age.
+    defaults["restrict_customer_keys"] = tenant.config.restrict_customer_keys
+    nested_defaults = {name: defaults[name] or {} for name in _MERGED}
+    # Without default channels, new endpoints would get every version of a payload.
+    resettable = applied - {"endpoint_defaults.channels"}
+    if not (ctx.is_organization or ctx.is_operator):
+        resettable &= NOTICE_FIELDS
+    # Deleting a whole object deletes only the parts that the file had.
+    emptied: Fields = {name: {} for name in _MERGED if name in resettable and current[name]}
+    return plan.resolve_omitted(_PATH, emptied | given, current, defaults, nested_defaults, resettable - set(_MERGED))

@@ -1,0 +1,1 @@
+"""Storage that only `relay apply` needs."""
