@@ -75,7 +75,36 @@ def test_a_command_changes_only_the_chosen_rows(run, command, expected):
     assert counts(run) == expected
 
 
-@pytest.mark.parametrize("command", ["discard", "discard 1 4", "discard 1 --all", "retry 1 99", "retry x"])
+@pytest.mark.parametrize(
+    ("scope", "kept"),
+    [("--tenant a", ["another person", "another tenant", "blocked"]), ("--all", ["another person", "blocked"])],
+)
+def test_a_subject_selects_only_its_rejected_rows(run, shared_dsn, scope, kept):
+    with psycopg.connect(shared_dsn, autocommit=True) as db:
+        db.execute(
+            "truncate relay_outbox;"
+            "insert into relay_outbox (type, payload, tenant, subject, ordering_key, rejected_at) values"
+            " ('rejected', '1', 'a', 'ada', 'k', now()), ('another person', '1', 'a', 'bo', null, now()),"
+            " ('another tenant', '1', 'b', 'ada', null, now()), ('blocked', '1', 'a', 'ada', 'k', null)"
+        )
+        run(f"discard --subject ada {scope}")
+        assert [row[0] for row in db.execute("select type from relay_outbox order by id")] == kept
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "discard",
+        "discard 1 4",
+        "discard 1 --all",
+        "discard --subject ada",
+        "discard 1 --subject ada",
+        "discard --all --subject=",
+        "discard --all --subject ada --blocked",
+        "retry 1 99",
+        "retry x",
+    ],
+)
 def test_a_mistake_changes_nothing(run, command):
     with pytest.raises(SystemExit) as caught:
         run(command)

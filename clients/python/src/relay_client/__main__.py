@@ -50,7 +50,9 @@ def _parser(program: str) -> argparse.ArgumentParser:
         rows.add_argument("ids", nargs="*", type=positive_integer, default=[], metavar="ID", help="rows from `status`")
         rows.add_argument("--tenant", help="every rejected row of this tenant")
         rows.add_argument("--all", action="store_true", help="every rejected row")
-    discard.add_argument("--blocked", action="store_true", help="also match rows that wait behind a rejected row")
+    scope = discard.add_mutually_exclusive_group()
+    scope.add_argument("--blocked", action="store_true", help="also match rows that wait behind a rejected row")
+    scope.add_argument("--subject", help="match only the rejected rows with this subject; needs --tenant or --all")
     # For Relay's own command, DATABASE_URL is Relay's database.
     variable = "DATABASE_URL" if program == _PROGRAM else "OUTBOX_DATABASE_URL"
     for command in (create, *forward, status, retry, discard):
@@ -107,7 +109,7 @@ def _run_on_database(args: argparse.Namespace) -> str:
         case "retry":
             return commands.retry(url, args.ids, args.tenant) + "\n"
         case _:
-            return commands.discard(url, args.ids, args.tenant, blocked=args.blocked) + "\n"
+            return commands.discard(url, args.ids, args.tenant, args.subject, blocked=args.blocked) + "\n"
     return ""
 
 

@@ -94,8 +94,13 @@ def retry(url: str, ids: list[int], tenant: str | None) -> str:
     return f"Rows returned to the forwarder: {_change(url, 'update', sql.RETRY, ids, tenant=tenant)}"
 
 
-def discard(url: str, ids: list[int], tenant: str | None, *, blocked: bool) -> str:
-    return f"Rows discarded: {_change(url, 'delete', sql.DISCARD, ids, tenant=tenant, blocked=blocked)}"
+def discard(url: str, ids: list[int], tenant: str | None, subject: str | None, *, blocked: bool) -> str:
+    if subject == "":
+        raise ValueError("--subject is empty. Give it a value, or omit it.")
+    if subject is not None and ids:
+        raise ValueError("--subject needs --tenant or --all instead of IDs.")
+    count = _change(url, "delete", sql.DISCARD, ids, tenant=tenant, subject=subject, blocked=blocked)
+    return f"Rows discarded: {count}"
 
 
 def _change(url: str, command: str, statement: str, ids: list[int], **params: object) -> int:

@@ -89,4 +89,7 @@ update relay_outbox set rejected_at = null, error = null where rejected_at is no
 
 DISCARD = f"""
 delete from relay_outbox as outbox
-where {_IS_CHOSEN} and (rejected_at is not null or (%(blocked)s and {_IS_BLOCKED})) returning id"""
+where {_IS_CHOSEN}
+    and (%(subject)s::text is null or subject = %(subject)s)
+    and (rejected_at is not null or (%(blocked)s and {_IS_BLOCKED}))
+returning id"""
