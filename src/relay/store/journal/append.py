@@ -140,6 +140,10 @@ class StaleSnapshot(Exception):
 class RolledBack(Exception):
     """The caller rejected the results before the commit, so nothing was written."""
 
+    def __init__(self, results: Sequence[Appended]) -> None:
+        super().__init__()
+        self.results = results
+
 
 class CustomersChanged(Exception):
     """Some customers were deleted, or no longer have the uids that the requests used. Nothing was written."""
@@ -223,7 +227,7 @@ class Journal:
                 general_rows = await connection.fetch(*general, timeout=timeout)
                 results = _batch_results(general_rows[0], group, customers)
                 if may_commit and not may_commit(results):
-                    raise RolledBack
+                    raise RolledBack(results)
                 if dead:
                     await connection.execute(statements.text("dead_letter_unfilterable"), dead)
                 return results

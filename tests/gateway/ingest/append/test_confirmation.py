@@ -111,6 +111,51 @@ async def test_split_batch_stores_nothing_behind_a_canceled_part(
     assert await statuses(harness) == [("void", True)] * 2
 
 
+async def post_atomic(harness: Harness, atomic: str, *event_ids: str) -> Reply:
+    body = json.dumps([{"type": "a", "event_id": each, "payload": each} for each in event_ids]).encode()
+    headers = [("Content-Type", "application/json")]
+    return await harness.request(headers=headers, body=body, path=f"/v1/events/batch?atomic={atomic}")
+
+
+@pytest.mark.parametrize("atomic", ["true", "prefix"])
+async def test_longer_batch_stores_only_its_new_events(harness: Harness, atomic: str) -> None:
+    first = (await post_atomic(harness, atomic, "1", "3")).json()["data"]
+
+    longer = (await post_atomic(harness, atomic, "1", "2", "3", "4")).json()["data"]
+
+    assert [longer[0], longer[2]] == first
+    assert [row[0] for row in await harness.sql("select event_id from journal order by number")] == ["1", "3", "2", "4"]
+
+
+@pytest.mark.parametrize("atomic", ["true", "prefix"])
+async def test_longer_batch_does_not_overtake_its_unconfirmed_prefix(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch, atomic: str
+) -> None:
+    """The standbys miss the deadline of the first batch, and catch up after its events were voided."""
+    await harness.subscribe()
+    first_waits, longer_waits = asyncio.Event(), asyncio.Event()
+
+    async def confirmed(*_: object) -> bool:
+        if not first_waits.is_set():
+            first_waits.set()
+            await longer_waits.wait()
+            return False
+        longer_waits.set()
+        await first
+        return True
+
+    monkeypatch.setattr(harness.barrier, "confirmed", confirmed)
+    monkeypatch.setattr(Journal, "void", partialmethod(void_regardless, Journal.void))
+    async with asyncio.timeout(DEADLINE):
+        first = asyncio.create_task(post_atomic(harness, atomic, "1", "2"))
+        await first_waits.wait()
+        await post_atomic(harness, atomic, "1", "2", "3")
+
+    assert await statuses(harness) == [("void", True)] * 2
+    retried = await post_atomic(harness, atomic, "1", "2", "3")
+    assert ["receipt_id" in result for result in retried.json()["data"]] == [True] * 3
+
+
 async def void_regardless(journal: Journal, void: Any, *args: Any, **kwargs: Any) -> Any:
     """Cancel events as if no standby had them."""
     return await void(journal, *args, **kwargs | {"standbys": 3})

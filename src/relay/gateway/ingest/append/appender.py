@@ -40,6 +40,7 @@ from relay.gateway.ingest.append.groups import (
     build_group,
     is_large,
     keeps_prefixes,
+    repeats_before_writes,
     select_events,
 )
 from relay.gateway.ingest.append.problems import BUSY, OVERLOADED, STALE, TOO_COMPLEX, UNAVAILABLE, append_outage
@@ -54,7 +55,7 @@ from relay.gateway.ingest.route_cache import RoutingTable
 from relay.gateway.ingest.validation import PayloadValidator
 from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal import payload_memory
-from relay.store.journal.append import CustomersChanged, Journal, RolledBack, StaleSnapshot
+from relay.store.journal.append import Appended, CustomersChanged, Journal, RolledBack, StaleSnapshot
 from relay.store.replication.barrier import QuorumBarrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
 from relay.web.problems import INTERNAL_ERROR, Problem
@@ -288,8 +289,6 @@ class Appender:
                     durability = self._barrier.durability
                     group = await build_group(selection, routes, durability, self._runtime, in_turns=may_yield)
                     await self._append(writer, routes, group)
-        except RolledBack:  # An atomic batch had a gap. The next selection drops the events after it.
-            self._retries.retry_or_fail(writer, selection.submissions, OVERLOADED)
         except Unfilterable as error:  # One event is too complex to filter.
             retries = list(selection.submissions)
             if error.submission.has_fresh_rules:
@@ -345,11 +344,12 @@ class Appender:
         may_lease = len(events) == 1 and writer is self._main and not writer.was_slow
         offer = self._wakeups.ask_for_offer(events[0]) if may_lease else None
         has_atomic = any(submission.atomic for submission in group.submissions)
+        has_quorum = self._barrier.standbys_needed > 0
         try:
             appended = await self._journal.append(
                 routes.versions,
                 events,
-                quorum=self._barrier.standbys_needed > 0,
+                quorum=has_quorum,
                 customers=group.customers,
                 lock_timeout=LOCK_TIMEOUT if writer is self._main else None,
                 # The mark identifies the cached routing rules. With a mark, the rules are stale only if one of these
@@ -359,8 +359,10 @@ class Appender:
                 offer=offer,
                 # A repeat has an idempotency key that is already stored, so it needs no disk space.
                 are_repeats=all(member.submission.is_repeat for member in group.members),
-                may_commit=partial(keeps_prefixes, group) if has_atomic else None,
+                may_commit=partial(keeps_prefixes, group, has_quorum=has_quorum) if has_atomic else None,
             )
+        except RolledBack as rolled_back:
+            self._retry_rolled_back(writer, group, rolled_back.results)
         except DiskFull as error:
             await self._retries.retry_repeats(writer, group, error)
         except StoreBusy:
@@ -376,16 +378,34 @@ class Appender:
             writer.pacer.record_append(started, self._runtime.monotonic(), group.requests)
             if appended and appended[0].has_newer_rules:
                 self._route_cache.invalidate(routes)
-            # A result has a PostgreSQL `timeline` only if it must wait for replication.
-            if self._barrier.standbys_needed or any(result.timeline for result in appended):
-                confirmation = self._confirmer.submit(group, appended)
-                writer.awaited_confirmation = confirmation if group.splits_atomic_batch else None
-            else:
-                self._responder.finish(group, appended, is_leased=offer is not None and offer.is_fulfilled)
+            self._confirm_or_respond(writer, group, appended, is_leased=offer is not None and offer.is_fulfilled)
         finally:
             writer.was_slow = self._runtime.monotonic() - started >= SLOW_APPEND_SECONDS
             if offer is not None:
                 offer.close()
+
+    def _confirm_or_respond(
+        self, writer: Writer, group: AppendGroup, appended: Sequence[Appended], *, is_leased: bool
+    ) -> None:
+        # A result has a PostgreSQL `timeline` only if it must wait for replication.
+        if self._barrier.standbys_needed or any(result.timeline for result in appended):
+            confirmation = self._confirmer.submit(group, appended)
+            writer.awaited_confirmation = confirmation if group.splits_atomic_batch else None
+        else:
+            self._responder.finish(group, appended, is_leased=is_leased)
+
+    def _retry_rolled_back(self, writer: Writer, group: AppendGroup, results: Sequence[Appended]) -> None:
+        """Retry an append that could have left a gap in an atomic batch. Confirm its repeated events first.
+
+        A failed event ends its batch, so the next selection drops the events after it.
+        """
+        repeats = repeats_before_writes(group, results) if self._barrier.standbys_needed else []
+        confirming = [each for member, _ in repeats for each in (member.submission, *member.followers)]
+        if repeats:
+            members = AppendGroup([member for member, _ in repeats], confirming)
+            writer.awaited_confirmation = self._confirmer.submit(members, [result for _, result in repeats])
+        excluded = set(confirming)
+        self._retries.retry_or_fail(writer, [each for each in group.submissions if each not in excluded], OVERLOADED)
 
     def _pause(self, writer: Writer) -> float:
         """Return how long to wait before the next append, for more events to arrive or for a lock to be released."""

@@ -25,7 +25,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumFailed
-from relay.gateway.ingest.append.groups import AppendGroup, GroupMember
+from relay.gateway.ingest.append.groups import NEWLY_WRITTEN, AppendGroup, GroupMember
 from relay.gateway.ingest.append.submission import Submission, resolve_all
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
@@ -54,8 +54,6 @@ UNCONFIRMED = Problem(
         "it again with the same Idempotency-Key to avoid a duplicate."
     ),
 )
-
-_NEWLY_WRITTEN = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
 
 OnConfirmed = Callable[[AppendGroup, Sequence[Appended]], None]
 
@@ -212,7 +210,7 @@ class QuorumConfirmer:
         self._emit(QuorumFailed(len(group.submissions)))
         written: dict[UUID, Appended] = {}
         for member, event in zip(group.members, appended, strict=True):
-            if event.result in _NEWLY_WRITTEN:
+            if event.result in NEWLY_WRITTEN:
                 written[_receipt_id(member, event)] = event
         if not self._barrier.standbys_needed:  # Dispatchers do not wait either, so they may have sent the events.
             return dict.fromkeys(written, VoidResult.UNKNOWN)

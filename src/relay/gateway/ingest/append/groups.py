@@ -26,6 +26,7 @@ from relay.domain.runtime import Runtime
 from relay.gateway.ingest.append.problems import ABORTED
 from relay.gateway.ingest.append.submission import (
     AlreadyStored,
+    AtomicBatch,
     Lookup,
     Stored,
     Submission,
@@ -56,6 +57,8 @@ KEY_REUSED = Problem(
 )
 
 NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
+
+NEWLY_WRITTEN = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
 
 RecheckCaller = Callable[[Caller], Problem | None]
 """A function that returns an error if a caller's credential is no longer valid, and None otherwise."""
@@ -285,19 +288,44 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
             yield follower, AlreadyStored(body) if is_identical else KEY_REUSED
 
 
-def keeps_prefixes(group: AppendGroup, appended: Sequence[Appended]) -> bool:
-    """End each atomic batch at its first failed event. Return False if the append has written a later one."""
+def keeps_prefixes(group: AppendGroup, appended: Sequence[Appended], *, has_quorum: bool) -> bool:
+    """End each atomic batch at its first failed event. Return False if the append has written a later one.
+
+    With a quorum, also return False if a written event follows a repeat, which can still fail.
+    """
     is_prefix = True
     for member, result in zip(group.members, appended, strict=True):
         if result.result in (AppendResult.CONFLICT, AppendResult.RATE_LIMITED):
             member.submission.abort_rest()
         elif member.submission.is_aborted and result.result is not AppendResult.REPLAYED:
             is_prefix = False
+    if has_quorum and repeats_before_writes(group, appended):
+        return False
     if is_prefix:
         for submission in group.submissions:
             if submission.atomic is not None:
                 submission.atomic.is_started = True
     return is_prefix
+
+
+def repeats_before_writes(group: AppendGroup, appended: Sequence[Appended]) -> list[tuple[GroupMember, Appended]]:
+    """Return the repeated events that precede a newly written event of their atomic batch.
+
+    Another request stored their originals. If those miss the quorum, they are voided, and the written event would
+    overtake them.
+    """
+    results = list(zip(group.members, appended, strict=True))
+    last_written: dict[AtomicBatch | None, int] = {}
+    for member, event in results:
+        submission = member.submission
+        if submission.atomic is not None and event.result in NEWLY_WRITTEN and not submission.is_aborted:
+            last_written[submission.atomic] = submission.index
+    repeats = [(member, event) for member, event in results if event.result is AppendResult.REPLAYED]
+    return [
+        (member, event)
+        for member, event in repeats
+        if member.submission.index < last_written.get(member.submission.atomic, 0)
+    ]
 
 
 def _may_follow(leader: Submission, follower: Submission) -> bool:
