@@ -12,9 +12,14 @@ async def post(harness, *names, key="k"):
     return [await harness.post_event(idempotency_key=name, relay_ordering_key=key) for name in names]
 
 
+async def release(harness):
+    """Give each ordering key's turn to its first delivery."""
+    await OrderingStore(harness.database).release(batch=100)
+
+
 async def claim(harness):
     """Release and claim every delivery that has its turn, and return them by event ID."""
-    await OrderingStore(harness.database).release(batch=100)
+    await release(harness)
     await harness.sql("update endpoint_state set answered_at = now()")
     claimed = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60)
     return {each.event_id: each for each in claimed.deliveries}

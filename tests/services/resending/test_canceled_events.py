@@ -5,12 +5,13 @@ import asyncio
 import pytest
 
 from relay.store.db.calls import on
-from tests.gateway.api.harness import DEADLINE, ENDPOINTS
-from tests.services.ordering.ordered_events import claim, drain, post
+from tests.gateway.api.harness import DEADLINE, ENDPOINTS, new_id
+from tests.services.ordering.ordered_events import claim, drain, post, release
 from tests.services.receipts.diagnosis import Case
 from tests.services.resending.recoveries import recover
 from tests.services.resending.replays import replay
 from tests.services.scheduling.waiting import act, path
+from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, succeed
 from tests.support.latest_only import LatestOnly
@@ -220,15 +221,19 @@ async def test_late_routing_that_waited_for_the_cancellation_sees_it(harness, ca
     await race(harness, lambda: harness.send("POST", "/v1/dead-letters/redrive", {"reason": "no_route"}))
 
 
+async def until_blocked(harness, task):
+    async with asyncio.timeout(DEADLINE):
+        while not (task.done() or await harness.count("pg_locks where not granted")):  # noqa: ASYNC110 - no event signals a lock wait
+            await asyncio.sleep(0.01)
+
+
 async def race(harness, resend):
     async with harness.database.transaction() as connection:
         receipts = [await connection.fetchval("select id from receipts")]
         await on(connection).execute("lock_chosen_events", receipts)
         await on(connection).execute("cancel_events", receipts)
         resending = asyncio.create_task(resend())
-        async with asyncio.timeout(DEADLINE):
-            while not (resending.done() or await harness.count("pg_locks where not granted")):  # noqa: ASYNC110 - no event signals a lock wait
-                await asyncio.sleep(0.01)
+        await until_blocked(harness, resending)
     await resending
     assert await harness.count("deliveries where status = 'pending'") == 0
 
@@ -245,3 +250,101 @@ async def test_retention_waits_for_a_day(harness, case, hours, is_kept):
     )
 
     assert tuple(row) == (is_kept, is_kept)
+
+
+@pytest.mark.parametrize("is_dead", [False, True])
+@pytest.mark.parametrize(
+    "narrower", [{"event_types": ["order.*"]}, {"filter": {"data": {"public": [True]}}}, {"channels": ["public"]}]
+)
+async def test_undo_restores_only_what_an_endpoint_still_subscribes_to(harness, case, narrower, is_dead):
+    partner = await harness.create(name="partner")
+    await harness.create(name="ledger")
+    event = await harness.post_event()
+    if is_dead:
+        for claimed in (await claim_due(harness.queue, batch=2, token=new_id(), lease_seconds=60)).deliveries:
+            await exhaust(harness, claimed)
+    await change(harness, "cancel", event)
+    await case.call("PATCH", f"{ENDPOINTS}/{partner['id']}", {**narrower, "cancel_excluded": True})
+
+    preview = await change(harness, "uncancel", event, dry_run=True)
+    result = await change(harness, "uncancel", event)
+
+    assert (preview["left_out"], result["left_out"], result["count"]) == (1, 1, 1)
+    await recover(harness)
+    receipt = (await harness.get(f"/v1/receipts/{event['receipt_id']}")).json()
+    by_endpoint = {each["consumer"]: each["state"] for each in receipt["deliveries"]}
+    assert by_endpoint["partner"] == ("discarded" if is_dead else "canceled")
+    assert by_endpoint["ledger"] in ("pending", "retrying")
+
+
+@pytest.mark.parametrize(("defaults", "left_out"), [({"channels": ["v2"]}, 0), ({}, 1)])
+async def test_undo_judges_default_channels_as_of_the_event(harness, case, organization, defaults, left_out):
+    organization.act_in()
+    await case.call("PATCH", "/v1/tenants/acct_org", {"endpoint_defaults": defaults})
+    organization.act_in("ada")
+    endpoint = await harness.create(channels=["v1"])
+    event = await harness.post_event(relay_channels="v1")
+    await change(harness, "cancel", event)
+    await case.call("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"channels": ["v2"]})
+
+    assert (await change(harness, "uncancel", event))["left_out"] == left_out
+    assert await states(harness) == ["canceled" if left_out else "pending"]
+
+
+async def test_request_that_succeeded_in_flight_is_not_left_out(harness, case):
+    event = await case.start()
+    in_flight = await harness.claim()
+    await change(harness, "cancel", event)
+    await succeed(harness, in_flight)
+    await case.call("PATCH", f"{ENDPOINTS}/{case.endpoint['id']}", {"event_types": ["order.*"]})
+
+    assert (await change(harness, "uncancel", event))["left_out"] == 0
+    assert await states(harness) == ["delivered"]
+
+
+async def test_undo_changes_nothing_if_a_subscription_changes_meanwhile(harness, case):
+    event = await case.start()
+    await change(harness, "cancel", event)
+    async with harness.database.transaction() as connection:
+        await connection.execute("select from endpoint_state for update")
+        body = {"receipt_ids": [event["receipt_id"]]}
+        undoing = asyncio.create_task(harness.send("POST", "/v1/receipts/uncancel", body))
+        await until_blocked(harness, undoing)
+        await connection.execute("update endpoints set event_types = '{order.*}', revision = revision + 1")
+
+    assert (await undoing).status == 503
+    assert (await change(harness, "uncancel", event))["left_out"] == 1
+
+
+async def test_undo_keeps_the_order_if_nothing_was_sent(harness, case):
+    await harness.create(ordering="key")
+    events = await post(harness, "0", "1", "2", "3")
+    await change(harness, "cancel", *events[:2])
+    await release(harness)
+
+    await change(harness, "uncancel", *events[:2])
+
+    assert await drain(harness) == ["0", "1", "2", "3"]
+
+
+async def test_undo_leaves_the_turn_with_an_event_that_was_tried(harness, case):
+    await harness.create(ordering="key")
+    events = await post(harness, "0", "1")
+    await change(harness, "cancel", events[0])
+    await fail(harness, (await claim(harness))["1"])
+
+    await change(harness, "uncancel", events[0])
+
+    assert "0" not in await claim(harness)
+
+
+async def test_restored_dead_letter_blocks_a_later_event_that_was_not_tried(harness, case):
+    await harness.create(ordering="key", on_dead_letter="block")
+    dead, _ = await post(harness, "dead", "behind")
+    await exhaust(harness, (await claim(harness))["dead"])
+    await change(harness, "cancel", dead)
+    await release(harness)
+
+    await change(harness, "uncancel", dead)
+
+    assert not await claim(harness)

@@ -45,6 +45,11 @@ class ReceiptsChanged(ResponseModel):
 
     dry_run: bool
     count: int = Field(description="How many events changed, or would. The others were in that state.", examples=[1])
+    left_out: int = Field(
+        description="How many deliveries an undo does not restore, because their endpoints no longer subscribe to the "
+        "events.",
+        examples=[0],
+    )
     not_found: list[str] = Field(description="The IDs of the receipts that were not found.", examples=[[]])
     deliveries: list[Arrival] = Field(description="Every delivery of the events that were found.")
 
@@ -67,4 +72,10 @@ async def change_events(ctx: Context, chosen: ReceiptsChosen, tenant: str | None
         receipt, endpoint = ids.write(ids.RECEIPT, row["receipt_id"]), ids.write(ids.ENDPOINT, row["endpoint_id"])
         deliveries.append(Arrival(**{**row, "receipt_id": receipt, "endpoint_id": endpoint}))
     not_found = [text for text, receipt in given.items() if receipt not in change.found]
-    return ReceiptsChanged(dry_run=chosen.dry_run, count=change.changed, not_found=not_found, deliveries=deliveries)
+    return ReceiptsChanged(
+        dry_run=chosen.dry_run,
+        count=change.changed,
+        left_out=change.left_out,
+        not_found=not_found,
+        deliveries=deliveries,
+    )

@@ -22,10 +22,49 @@ select lock_events($1);
 -- index:
 select cancel_events($1);
 
--- name: uncancel_events
+-- name: stopped_by_endpoint
 -- parameters: receipts uuid[]
+-- index: deliveries_pkey, receipts_pkey, journal_pkey, endpoints_pkey
+-- Return each endpoint's subscription, with the deliveries and dead letters that these events' cancellations stopped.
+-- No subscription applies to a test, and nothing is restored for an erased event.
+with stopped as materialized (
+    select d.endpoint_id, array_agg(d.id) as deliveries, array_agg(d.receipt_id) as receipts, array_agg(j.type) as types
+    from deliveries d
+    cross join lateral (select r0.canceled_at from receipts r0 where r0.id = d.receipt_id offset 0) r
+    cross join lateral (
+        select j0.type, j0.source, j0.erased_at from journal j0
+        where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
+    ) j
+    where d.id = any ((select deliveries_of($1::uuid[]))::uuid[])
+      and r.canceled_at in (d.canceled_at, d.discarded_at)
+      and not succeeded_in_flight(d)
+      and not is_test_event(j.source)
+      and j.erased_at is null
+    group by d.endpoint_id
+)
+select s.*, e.tenant, e.name, e.revision, e.event_types, e.filter::text, e.source, e.wildcard_sources,
+       -- With default channels, only those at the time of an event count. Its delivery shows that they matched.
+       case when has_default_channels(e.tenant) then '{}' else e.channels end as channels
+from stopped s
+cross join lateral (select * from endpoints e0 where e0.id = s.endpoint_id offset 0) e
+where e.removed_at is null;
+
+-- name: has_changed_endpoint
+-- parameters: endpoints uuid[], revisions bigint[]
+-- index: endpoints_pkey
+select exists (
+    select from unnest($1::uuid[], $2::bigint[]) as w (id, revision)
+    where w.revision <> (select e.revision from endpoints e where e.id = w.id));
+
+-- name: undo_cancellations
+-- parameters: receipts uuid[], deliveries to leave out uuid[]
 -- index: deliveries_pkey
-select d.id, d.tenant, d.endpoint_id from deliveries d where d.id = any ((select uncancel_events($1))::uuid[]);
+select d.id, d.tenant, d.endpoint_id from deliveries d where d.id = any ((select undo_cancellations($1, $2))::uuid[]);
+
+-- name: take_back_turns
+-- parameters: deliveries uuid[]
+-- index:
+select take_back_turns($1);
 
 -- name: current_deliveries
 -- parameters: tenant, deliveries uuid[]

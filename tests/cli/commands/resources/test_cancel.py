@@ -82,3 +82,21 @@ def test_list_adds_the_payloads(acme):
     acme.call("DELETE", f"receipts/{erased}/payload", endpoint["tenant"])
     events, _ = acme.run("events list --payloads")
     assert {each["receipt_id"]: each["payload"] for each in events} == {kept: {"total": 7}, erased: None}
+
+
+@pytest.mark.parametrize("verb", ["cancel", "uncancel"])
+@pytest.mark.parametrize("option", ["--endpoint crm", "--consumer crm", "--state pending", "--status open"])
+def test_filter_on_deliveries_is_rejected(acme, verb, option):
+    post(acme, acme.add(), 1)
+    _, error = acme.run(f"events {verb} --since 1h {option} --yes", 2)
+    assert "relay deliveries cancel" in error
+    assert not canceled(acme)
+
+
+def test_undo_counts_the_deliveries_that_it_leaves_out(acme):
+    endpoint = acme.add()
+    post(acme, endpoint, 1, 2)
+    acme.run("events cancel --since 1h --yes")
+    acme.call("PATCH", f"endpoints/{endpoint['id']}", endpoint["tenant"], event_types=["order.*"])
+    result, _ = acme.run("events uncancel --since 1h --yes")
+    assert (result["count"], result["left_out"]) == (2, 2)

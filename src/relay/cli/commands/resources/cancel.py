@@ -36,9 +36,24 @@ class _Found(NamedTuple):
     period: str
 
 
+def _reject_delivery_filter(ctx: click.Context, _: click.Parameter, value: str | None) -> None:
+    if value is not None:
+        raise click.UsageError(
+            "This command changes events at all their endpoints, so it has no --endpoint, --state or --status. "
+            "To stop deliveries to one endpoint, run `relay deliveries cancel`, or narrow its subscription with "
+            "`relay endpoints update --cancel-excluded`. To send to one endpoint, run "
+            "`relay events resend --endpoint`.",
+            ctx,
+        )
+
+
 _selection = options(
     click.argument("receipt_ids", metavar="[RECEIPT_ID]...", nargs=-1),
-    receipt.list_options,
+    receipt.event_options,
+    *(
+        click.option(*flags, hidden=True, expose_value=False, callback=_reject_delivery_filter)
+        for flags in (("--endpoint", "--consumer"), ("--state",), ("--status",))
+    ),
     click.option("--dry-run", is_flag=True, help="Show who got the events, and change nothing."),
     yes_option,
 )
@@ -51,7 +66,7 @@ _selection = options(
     "relay events cancel rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --yes",
     reach=Reach.HISTORY,
     common=("--since", "--until", "--type", "--dry-run", "--yes", "--tenant"),
-    sections={"More filters": ("--search", "--state", "--status", "--endpoint", "--source", "--subject", "--event-id")},
+    sections={"More filters": ("--search", "--source", "--subject", "--event-id")},
 )
 @_selection
 def cancel(
@@ -76,7 +91,7 @@ def uncancel(
 ) -> None:
     """Undo the cancellation of events. Queue the deliveries that it stopped, and restore its dead letters.
 
-    Select the events as for `relay events cancel`. They can arrive after later events of their ordering key.
+    Select the events as for `relay events cancel`. An endpoint gets only the events that it still subscribes to.
     """
     require_terminal_unless(yes or dry_run)
     found = _find(relay, streams, receipt_ids, filters)
@@ -97,7 +112,7 @@ def _find(relay: ApiClient, streams: Streams, receipt_ids: list[str], filters: d
     }
     events: list[ReceiptShown] = [event for event in found.values() if event]
     if not receipt_ids:
-        query = {**receipt.list_query(relay, filters), "deliveries": "0"}
+        query = {**filters, **relay.scope, "deliveries": "0"}
         events = fetch_list(relay, receipt.PATH, query, None, streams)
     if text := filters["search"]:
         whole = [event for event in events if mark_whole_match(event, text.strip(), receipt.read_payload(relay, event))]
@@ -116,7 +131,7 @@ def _change(relay: ApiClient, streams: Streams, verb: str, found: _Found, *, dry
         if period:  # An age such as 2h would select other events by the next run.
             streams.note(f"To select this period again, use {period}.")
         confirm_unless(dry_run, f"{verb.capitalize()} them?", "Nothing was changed.")
-    result: ReceiptsChanged = {"dry_run": dry_run, "count": 0, "not_found": missing, "deliveries": []}
+    result: ReceiptsChanged = {"dry_run": dry_run, "count": 0, "left_out": 0, "not_found": missing, "deliveries": []}
     with ProgressBar(streams, "Events", len(events), threshold=MAX_CANCELED_AT_ONCE) as progress:
         for start in range(0, len(events), MAX_CANCELED_AT_ONCE):
             batch = [event["receipt_id"] for event in events[start : start + MAX_CANCELED_AT_ONCE]]
@@ -128,6 +143,7 @@ def _change(relay: ApiClient, streams: Streams, verb: str, found: _Found, *, dry
                 streams.note(f"Stopped after {start:,} of {len(events):,} events. {advice}")
                 raise
             result["count"] += changed["count"]
+            result["left_out"] += changed["left_out"]
             result["not_found"] += changed["not_found"]
             result["deliveries"] += changed["deliveries"]
             progress.update(start + len(batch))
@@ -135,6 +151,11 @@ def _change(relay: ApiClient, streams: Streams, verb: str, found: _Found, *, dry
         streams.mark_done(f"the events were {verb}ed")
     if result["deliveries"] and not streams.json:
         _show_arrivals(relay, streams, result["deliveries"])
+    if result["left_out"]:
+        streams.warn(
+            f"Deliveries left out, because their endpoints no longer subscribe to the events: {result['left_out']:,}. "
+            "To send one anyway, run `relay events resend RECEIPT_ID --endpoint NAME`."
+        )
     streams.result(result, f"Events {'that would be ' if dry_run else ''}{verb}ed: {result['count']:,}")
     if result["not_found"]:
         raise CommandFailed(f"Receipts not found: {', '.join(result['not_found'])}")

@@ -1,6 +1,6 @@
 -- Cancel events that are not canceled yet. Lock them first. Return the number of receipts that this closes.
 --
--- The mark and everything that it ends get the same time, by which uncancel_events finds them.
+-- The mark and everything that it ends get the same time, by which undo_cancellations finds them.
 -- Idioms (docs/internals/sql.md): hidden filter.
 create or replace function cancel_events(p_receipts uuid[]) returns bigint language plpgsql as $$
 declare

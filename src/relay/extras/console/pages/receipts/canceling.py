@@ -10,21 +10,21 @@ from relay.extras.console.pages.events.routes import receipt_url
 from relay.extras.console.pages.receipts.routes import PATH as RECEIPT
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.services.parsing import not_found
-from relay.services.receipts.canceling import Arrival, ReceiptsChosen, change_events
+from relay.services.receipts.canceling import ReceiptsChanged, ReceiptsChosen, change_events
 from relay.services.receipts.service import get_receipt
 
 
-async def _change(visit: PageVisit, verb: str, *, dry_run: bool) -> list[Arrival]:
+async def _change(visit: PageVisit, verb: str, *, dry_run: bool) -> ReceiptsChanged:
     chosen = ReceiptsChosen(receipt_ids=[ids.write(ids.RECEIPT, visit.path_id(ids.RECEIPT))], dry_run=dry_run)
     changed = await change_events(visit.client, chosen, None, undo=verb == "uncancel")
     if changed.not_found:
         raise not_found("receipt")
-    return changed.deliveries
+    return changed
 
 
 def _routes(verb: str, title: str) -> list[Route]:
     async def confirm(visit: PageVisit) -> Response:
-        deliveries = await _change(visit, verb, dry_run=True)
+        preview = await _change(visit, verb, dry_run=True)
         receipt = await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
         return visit.page(
             "receipts/canceling.html",
@@ -32,7 +32,8 @@ def _routes(verb: str, title: str) -> list[Route]:
             receipt=receipt,
             url=receipt_url(receipt.receipt_id),
             verb=verb,
-            deliveries=deliveries,
+            deliveries=preview.deliveries,
+            left_out=preview.left_out,
         )
 
     async def change(visit: PageVisit) -> Response:

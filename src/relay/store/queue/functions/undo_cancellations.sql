@@ -1,9 +1,20 @@
+-- Return whether a canceled delivery had a request in flight that then succeeded, so that it was not stopped.
+-- Idioms (docs/internals/sql.md): unmerged query.
+create or replace function succeeded_in_flight(d deliveries) returns boolean language plpgsql stable as $$ begin
+    return d.acked_token is not null
+       and d.canceled_at is not null
+       and (select e.ack = 'response' from endpoints e where e.id = d.endpoint_id)
+       and exists (select from delivery_attempts a
+                   where a.delivery_id = d.id and a.lease_token = d.acked_token and a.generation = d.generation
+                     and a.outcome_class = 'success'
+                   offset 0);
+end $$;
+
 -- Remove the marks of locked, canceled events, and put back the dead letters that the cancellation discarded.
 --
 -- Return the deliveries that it stopped, which the caller restarts. Nothing comes back for an event that is erased or
--- sealed, or for a removed endpoint.
--- Idioms (docs/internals/sql.md): unmerged query.
-create or replace function uncancel_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
+-- sealed, or for a removed endpoint. The deliveries in `p_left_out` stay as they are.
+create or replace function undo_cancellations(p_receipts uuid[], p_left_out uuid[]) returns uuid[] language plpgsql as $$
 declare
     event record;
     ended uuid[];
@@ -24,18 +35,12 @@ begin
             select d.id from deliveries d
             where d.id = any ((select deliveries_of(array[event.id]))::uuid[])
               and event.canceled_at in (d.canceled_at, d.discarded_at)
+              and d.id <> all (p_left_out)
               and (select e.removed_at is null from endpoints e where e.id = d.endpoint_id));
 
-        -- The cancellation did not stop a request in flight that then succeeded. Naming `status` runs keep_order.
+        -- Naming `status` runs keep_order.
         update deliveries d set canceled_at = null, status = 'delivered'
-        where d.id = any (ended)
-          and d.acked_token is not null
-          and d.canceled_at is not null
-          and (select e.ack = 'response' from endpoints e where e.id = d.endpoint_id)
-          and exists (select from delivery_attempts a
-                      where a.delivery_id = d.id and a.lease_token = d.acked_token and a.generation = d.generation
-                        and a.outcome_class = 'success'
-                      offset 0);
+        where d.id = any (ended) and succeeded_in_flight(d);
         if found then
             update receipts r set outcome = outcome_after_acks(r, r.acked, r.discarded) where r.id = event.id;
             insert into stale_hours (hour) values (hour_in_id(event.id)) on conflict do nothing;
