@@ -194,7 +194,9 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         "Upgrade in progress",
         "A running gateway or dispatcher is too old for this feature. Finish the upgrade, then repeat the request.",
     ),
-    ErrorCode.PAYLOAD_ERASED: ErrorKind(410, "Payload erased", "The event's payload was permanently erased."),
+    ErrorCode.PAYLOAD_ERASED: ErrorKind(
+        410, "Payload erased", "The event's payload was permanently erased, or a customer asked for a canceled event's."
+    ),
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",

@@ -23,6 +23,7 @@ from relay.services.fields import TENANT_HELP, Consumer, FilterText, TimestampIn
 from relay.services.parsing import bad_filter, not_found
 from relay.store.db.filters import UnknownConsumer
 from relay.store.history.export import ExportedAttempt
+from relay.store.journal.withholding import reading_as
 from relay.store.maintenance.clock import end_of_history
 from relay.web import timestamps
 from relay.web.downloads import Download
@@ -120,6 +121,11 @@ async def _endpoints_named(ctx: Context, scope: str | AllTenants, name: str) -> 
     return sorted(named)
 
 
+async def _next_page(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]]) -> list[ExportedAttempt] | None:
+    with reading_as(customer=ctx.customer_access is not None):  # The download outlasts the use case.
+        return await anext(pages, None)
+
+
 async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, is_csv: bool) -> AsyncGenerator[bytes]:
     """Take a slot, then yield the file's header and a chunk for each page."""
     # A restricted caller is a customer with the portal's limited access.
@@ -129,7 +135,7 @@ async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, 
     encoder = msgspec.json.Encoder()
     with ctx.deps.export_slots.hold(ctx.caller.actors_tenant, ctx.caller.organization or ctx.tenant):
         yield csv_lines([columns]).encode() if is_csv else b""
-        async for page in pages:
+        while (page := await _next_page(ctx, pages)) is not None:
             await ctx.deps.authenticator.reauthenticate(ctx.caller)  # Stop if the credential has been revoked.
             rows = [{name: read(attempt) for name, read in columns.items()} for attempt in page]
             yield csv_lines(row.values() for row in rows).encode() if is_csv else encoder.encode_lines(rows)

@@ -19,6 +19,7 @@ from relay.domain.auth.tenants import AllTenants
 from relay.store.db.calls import read_rows
 from relay.store.db.database import Database
 from relay.store.db.filters import endpoints_named
+from relay.store.journal.withholding import find_withheld
 
 _FIRST_ID = UUID(int=0)
 _CLOCK_MARGIN = timedelta(minutes=5)  # A delivery's id has the gateway's time, and an attempt has the database's.
@@ -77,7 +78,12 @@ class ExportReader:
         async for endpoints in self._endpoints(scope, only):
             async for deliveries in self._deliveries(endpoints, since, until):
                 async for rows in self._children("export_attempts", deliveries, {"at": ids.EPOCH}, since, until):
-                    yield read_rows(rows, ExportedAttempt)
+                    async with self._turn:
+                        withheld = await find_withheld(self._database, (row["receipt_id"] for row in rows))
+                    yield [
+                        attempt._replace(reason=None, snippet=None) if attempt.receipt_id in withheld else attempt
+                        for attempt in read_rows(rows, ExportedAttempt)
+                    ]
 
     async def _deliveries(self, endpoints: list[UUID], since: datetime, until: datetime) -> AsyncIterator[list[UUID]]:
         """Yield pages of the IDs of the deliveries that may have an attempt in the period."""

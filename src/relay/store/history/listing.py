@@ -33,7 +33,10 @@ from relay.store.history.receipts import (
     delivery_views,
     past_generations,
     receipt_view,
+    withhold_deliveries,
+    withhold_receipts,
 )
+from relay.store.journal.withholding import find_withheld
 
 NEWEST = UUID(int=(1 << 128) - 1)
 
@@ -117,7 +120,7 @@ class HistoryReader:
 
             page = await scan_page(scan, before, limit, (limit + 1,) if states is None else WINDOWS)
             rows = await on(connection).fetch("show_endpoint_deliveries", tenant, page.items)
-        return Page(delivery_views(rows), page.next)
+            return Page(await withhold_deliveries(connection, delivery_views(rows)), page.next)
 
 
 async def receipt_scan(
@@ -142,7 +145,7 @@ async def receipt_scan(
         tenants = tenants_scan.tenants
         endpoints = None if filters.consumer is None else tenants_scan.endpoints
     if filters.subject is not None:
-        scan = subject_scan(tenant, tenants_scan)
+        scan = _without_withheld(subject_scan(tenant, tenants_scan), connection)
     else:
         scan = IndexedScan(connection, tenant, filters, first, scan, tenants_scan.matching)
     if filters.source is not None:
@@ -200,6 +203,15 @@ def _narrowed(scan: WindowScan[UUID], connection: Connection, statement: str, *a
     return read
 
 
+def _without_withheld(scan: WindowScan[UUID], connection: Connection) -> WindowScan[UUID]:
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        floor, candidates = await scan(before, window, 2 * window)  # Ask for every candidate, as `_narrowed` does.
+        withheld = await find_withheld(connection, candidates)
+        return floor, [receipt for receipt in candidates if receipt not in withheld]
+
+    return read
+
+
 async def load_receipts(
     connection: Connection, tenants: Collection[str], receipts: Sequence[UUID], max_deliveries: int
 ) -> tuple[ReceiptView, ...]:
@@ -207,7 +219,7 @@ async def load_receipts(
         return ()
     rows = await on(connection).fetch("show_receipts", tenants, receipts)
     if not max_deliveries:
-        return tuple(receipt_view(row, ()) for row in rows)
+        return await withhold_receipts(connection, [receipt_view(row, ()) for row in rows])
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
     shown = delivery_views(await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries))
     for view in shown:
@@ -216,7 +228,8 @@ async def load_receipts(
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)
     for generation in await past_generations(connection, shown):
         past[receipt_by_delivery[generation.delivery_id]].append(generation)
-    return tuple(receipt_view(row, tuple(deliveries[row["id"]]), tuple(past[row["id"]])) for row in rows)
+    views = [receipt_view(row, tuple(deliveries[row["id"]]), tuple(past[row["id"]])) for row in rows]
+    return await withhold_receipts(connection, views)
 
 
 def subject_scan(tenant: str | AllTenants, across: AllTenantsScan) -> WindowScan[UUID]:

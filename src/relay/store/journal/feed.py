@@ -21,6 +21,7 @@ from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 from relay.store.db.errors import NoSuchTenant
 from relay.store.journal import payload_memory
+from relay.store.journal.withholding import find_withheld
 
 
 class FeedEntry(NamedTuple):
@@ -98,9 +99,11 @@ class JournalFeed:
         )
 
     async def events(self, tenant: str, receipts: Sequence[UUID]) -> list[FeedEvent]:
-        """Load these events in journal order, except those that were erased, or canceled for lack of a quorum."""
+        """Load these events in journal order, except those that are erased, withheld or void."""
         await payload_memory.reserve_for(self._database, tenant, receipts)
-        return [_event(row) for row in await self._database.fetch("feed_events", tenant, receipts)]
+        rows = await self._database.fetch("feed_events", tenant, receipts)
+        withheld = await find_withheld(self._database, receipts)
+        return [_event(row) for row in rows if row["receipt_id"] not in withheld]
 
 
 def _event(row: asyncpg.Record) -> FeedEvent:

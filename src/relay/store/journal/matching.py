@@ -14,6 +14,7 @@ from relay.store.db.calls import Queryable, on
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
 from relay.store.journal.samples import Samples
+from relay.store.journal.withholding import find_withheld
 
 MAX_BYTES = 2 * 1024 * 1024
 """Payload bytes after which one read stops. It always returns at least one event."""
@@ -24,12 +25,13 @@ async def read_events(
 ) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
     """Read events in order, up to `MAX_BYTES`. Return them by receipt ID, and the receipts left for another call.
 
-    Erased and pruned events are omitted.
+    Erased, pruned and withheld events are omitted.
     """
     await payload_memory.reserve_for(connection, tenant, receipts)
     days = [ids.day_of(receipt) for receipt in receipts]
     rows = await on(connection).fetch("read_filter_inputs", tenant, list(receipts), days, MAX_BYTES)
-    events = {row["receipt_id"]: _filter_input(row) for row in rows}
+    withheld = await find_withheld(connection, receipts)
+    events = {row["receipt_id"]: _filter_input(row) for row in rows if row["receipt_id"] not in withheld}
     # `found` counts the events before the size limit is applied. `ordinal` is a position in `receipts`, from 1.
     is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
     if not is_cut_short:

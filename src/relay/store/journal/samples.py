@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from uuid import UUID
 
 from relay.store.db.database import Database
+from relay.store.journal.withholding import find_withheld
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,4 +82,6 @@ class Samples:
 
     async def describe(self, tenants: Sequence[str], receipts: Sequence[UUID]) -> Sequence[SampledEvent]:
         """Return these tenants' events in the given order, except tests and events canceled for lack of a quorum."""
-        return await self._database.fetch("describe_sample", tenants, receipts, into=SampledEvent)
+        events = await self._database.fetch("describe_sample", tenants, receipts, into=SampledEvent)
+        withheld = await find_withheld(self._database, receipts)
+        return [replace(event, size=0, is_erased=True) if event.receipt in withheld else event for event in events]

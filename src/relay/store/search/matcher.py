@@ -21,6 +21,7 @@ from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import receipt_scan
 from relay.store.journal.payload_memory import turn
+from relay.store.journal.withholding import find_withheld
 from relay.store.search.entries import Pacer
 from relay.store.search.index import IdRange, is_late, millisecond_of
 
@@ -164,7 +165,8 @@ class Matcher:
         )
         if found and found[-1].is_last:
             floor = found[-1].receipt_id
-        return found, floor
+        withheld = await find_withheld(self._database, (event.receipt_id for event in found))
+        return [_only_id(event) if event.receipt_id in withheld else event for event in found], floor
 
     async def match(self, event: Candidate) -> tuple[SearchPass, Match] | None:
         """Return the pass that the event belongs to and why it matches, or None if it does not."""
@@ -219,3 +221,8 @@ class Matcher:
         # An event that committed late may be missing from the index.
         is_in_index = has_all_words and not is_late(event.receipt_id, event.committed_at)
         return (SearchPass.WORDS if is_in_index else SearchPass.REST), found
+
+
+def _only_id(event: Candidate) -> Candidate:
+    """Return a candidate that only its ID can match."""
+    return event._replace(payload=b"", size=0, has_subject=False)

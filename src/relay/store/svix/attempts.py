@@ -22,6 +22,7 @@ from relay.store.auth import audit
 from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.db.paging import Page, scan_page
+from relay.store.journal.withholding import find_withheld
 from relay.store.svix.messages import Selection, receipts_if_few
 
 WINDOWS = (200, 1_000, 5_000, 20_000)
@@ -110,7 +111,10 @@ class AttemptStore:
 
         start = selection.low if selection.is_ascending else selection.high
         page = await scan_page(scan, start, selection.limit, self._windows)
-        return Page(tuple(found[attempt_id] for attempt_id in page.items), page.next)
+        attempts = [found[attempt_id] for attempt_id in page.items]
+        withheld = await find_withheld(self._database, (attempt.receipt_id for attempt in attempts))
+        shown = (each._replace(response=None) if each.receipt_id in withheld else each for each in attempts)
+        return Page(tuple(shown), page.next)
 
     async def _end_of_batch(self, remaining: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
         """Return the ID at which to end a batch of about `window` deliveries, or None if fewer remain.
