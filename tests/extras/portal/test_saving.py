@@ -115,3 +115,14 @@ async def test_same_url_is_added_again_only_anyway(harness, ada):
     assert len(await harness.pages("/v1/endpoints")) == count
     await submit(ada, NEW, url=url, anyway="1")
     assert len(await harness.pages("/v1/endpoints")) == count + 1
+
+
+async def test_edit_that_repeats_a_url_is_saved_only_anyway(harness, ada):
+    await submit(ada, NEW, url=URL)
+    assert asks(await submit(ada, EDIT, url=URL))
+    assert (await submit(ada, EDIT, url=URL, anyway="1")).location
+
+
+async def test_same_url_with_other_types_is_added_at_once(ada):
+    await submit(ada, NEW, url=URL, event_types="order.paid")
+    assert (await submit(ada, NEW, url=URL, event_types="order.sent")).location

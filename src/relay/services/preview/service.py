@@ -16,6 +16,7 @@ from relay.domain.auth.portal import PortalQuota
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.preview import interleave, untried_fields
 from relay.services.context import Context, query
+from relay.services.endpoints.duplicates import duplicate_warnings
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.preparation import prepare_endpoint
 from relay.services.endpoints.retry_warnings import warn_of_request
@@ -75,6 +76,7 @@ async def preview_endpoint(
     hidden = _HIDDEN_FIELDS & change.model_fields_set
     impact.coverage.not_tried = sorted({*untried_fields(endpoint.config, config), *hidden})
     warnings = await warn_of_request(ctx, endpoint, config, change.model_fields_set, tenant)
+    warnings += await duplicate_warnings(ctx, endpoint, config)
     warnings += warnings_of(at_stake(edit))
     return Previewed(
         impact=impact, warnings=warnings, excluded=edit.excluded.number if edit.excluded.is_exact else None

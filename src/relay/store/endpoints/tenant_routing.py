@@ -9,6 +9,8 @@ from uuid import UUID
 
 import asyncpg
 
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.operational import OperationalEvents
 from relay.domain.endpoints.routing_warnings import MAX_CHECKED, EndpointRouting, SourceRouting, TenantRouting
 from relay.store.db.calls import read_row
@@ -55,6 +57,11 @@ class TenantRoutingReader:
         endpoints = {row["id"]: _read_endpoint(row) for row in rows}
         total = rows[0]["total"] if rows else 0
         return endpoints, total > len(rows)
+
+    async def with_similar_url(self, tenant: str, config: EndpointConfig, limit: int) -> dict[UUID, EndpointRouting]:
+        """Return the newest endpoints whose URL differs from that of `config` at most in its credentials."""
+        rows = await self._database.fetch("list_subscribers_with_url", tenant, masked_url(config), limit)
+        return {row["id"]: _read_endpoint(row) for row in rows}
 
     async def read(self, tenant: str, *, is_organization: bool) -> TenantRouting:
         return TenantRouting(await self.sources(tenant), await self.endpoints(tenant), is_organization)

@@ -67,3 +67,12 @@ order by unhealthy_since(s) is null, e.status = 'active', e.source is null, e.na
 select t.id, case when t.parent is not null then 'customer'
                   when t.kind = 'organization' or t.operational_events then 'on' else 'off' end as events
 from tenants t where t.id = any ($1::text[]);
+
+-- name: list_subscribers_with_url
+-- parameters: tenant, url, limit
+-- index: endpoints_page or endpoints_name
+-- `url` has its credentials masked, as in the table.
+select e.id, e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled,
+       e.latest_only, e.wildcard_sources
+from (select * from endpoints e0 where e0.tenant = $tenant and e0.removed_at is null and e0.url = $url offset 0) e
+order by e.id desc limit $limit;

@@ -53,6 +53,7 @@ from relay.services.context import Context
 from relay.services.endpoints import service, validation
 from relay.services.endpoints.credentials.models import OAuth2Shown
 from relay.services.endpoints.credentials.verification import verify_credentials
+from relay.services.endpoints.duplicates import planned_duplicate_warnings
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.preparation import PreparedEndpoint, pinned_request, prepare_endpoint, read_destination
 from relay.services.endpoints.secrets import changes as secret_changes
@@ -123,6 +124,7 @@ async def plan_endpoints(
         for name in unlisted:
             async with plan.checking("endpoints", name):
                 _plan_unlisted(plan, existing[name])
+    _warn_of_duplicates(plan, [] if prune else [existing[name].config for name in unlisted])
     total = len(existing.keys() | given.keys())
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
@@ -203,6 +205,13 @@ async def _plan_creation(plan: Plan, snapshot: TenantSnapshot, fields: Fields, r
     create = partial(service.create_endpoint, new=pinned_request(new, config), replacing=replacing)
     plan.add("create", ("endpoints", config.name), create, diff(None, shown, names))
     return prepared
+
+
+def _warn_of_duplicates(plan: Plan, unlisted: list[EndpointConfig]) -> None:
+    changes = [(each.before and each.before.config, each.after) for each in plan.proposal.endpoints if each.after]
+    changes += [(config, config) for config in unlisted]
+    for name, warning in planned_duplicate_warnings(changes, plan.sources):
+        plan.warn_of(name, [warning])
 
 
 def _with_signing(config: EndpointConfig, request: EndpointNew | EndpointChange) -> EndpointConfig:
