@@ -36,11 +36,13 @@ class Scene:
     token: str
 
     async def send(self, caller, method, path, body=None):
-        if path.startswith("/api/"):
-            svix = SvixApi(self.harness.api.state.deps, max_body_bytes=MAX_BODY_BYTES)
-            return await call(svix, method, path.format(**self.ids), headers=self.callers[caller])
         self.harness.default_headers[:] = self.callers[caller]
         return await self.harness.send(method, path.format(**self.ids), body)
+
+    async def get_from_svix(self, caller, path):
+        svix = SvixApi(self.harness.api.state.deps, max_body_bytes=MAX_BODY_BYTES)
+        credential = [header for header in self.callers[caller] if header[0].lower() == "authorization"]
+        return await call(svix, "GET", path.format(**self.ids), headers=credential)
 
     async def change(self, verb):
         body = {"receipt_ids": [self.ids["receipt"]]}
@@ -54,8 +56,8 @@ async def scene(harness, organization):
     organization.act_in("ada")
     as_organization = list(harness.default_headers)
     key = (await harness.send("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]})).json()
-    endpoint = await harness.create()
-    headers = [*as_organization, JSON, ("Relay-Subject", "user_7")]
+    endpoint = await harness.create(uid="ledger")
+    headers = [*as_organization, JSON, ("Relay-Subject", "user_7"), ("Idempotency-Key", "inv_1")]
     event = (await call(harness.app, "POST", "/v1/events", headers=headers, body=PAYLOAD)).json()
     claimed = await harness.claim()
     failure = attempt_record(
@@ -68,7 +70,7 @@ async def scene(harness, organization):
         response_headers=f"x-note: {SECRET}",
     )
     await harness.queue.record([failure._replace(snippet=PAYLOAD.decode())])
-    ids = {"receipt": event["receipt_id"], "event": event["event_id"], "delivery": str(claimed.id)}
+    ids = {"receipt": event["receipt_id"], "message": event["event_id"], "delivery": str(claimed.id)}
     callers = {"organization": as_organization, "key": [bearer(key["secret"])], "session": [bearer(token)]}
     return Scene(harness, ids | {"endpoint": endpoint["id"]}, callers, token)
 
@@ -91,11 +93,6 @@ def reveals(reply):
         "/v1/endpoints/{endpoint}/deliveries",
         "/v1/endpoints/{endpoint}/health",
         "/v1/attempts/export",
-        "/api/v1/app/ada/msg",
-        "/api/v1/app/ada/msg/{event}",
-        "/api/v1/app/ada/endpoint/{endpoint}/msg",
-        "/api/v1/app/ada/attempt/msg/{event}",
-        "/api/v1/app/ada/attempt/endpoint/{endpoint}?with_msg=true",
     ],
 )
 async def test_only_the_organization_reads_a_canceled_event(scene, customer, path):
@@ -104,6 +101,23 @@ async def test_only_the_organization_reads_a_canceled_event(scene, customer, pat
     assert reveals(await scene.send("organization", "GET", path))
     await scene.change("uncancel")
     assert reveals(await scene.send(customer, "GET", path))
+
+
+@pytest.mark.parametrize(
+    "path",
+    [
+        "/api/v1/app/ada/msg",
+        "/api/v1/app/ada/msg/{message}",
+        "/api/v1/app/ada/endpoint/ledger/msg",
+        "/api/v1/app/ada/attempt/msg/{message}",
+        "/api/v1/app/ada/attempt/endpoint/ledger?with_msg=true",
+    ],
+)
+async def test_only_the_organization_reads_a_canceled_message(scene, path):
+    assert reveals(await scene.get_from_svix("session", path))
+    await scene.change("cancel")
+    assert not reveals(await scene.get_from_svix("session", path))
+    assert reveals(await scene.get_from_svix("organization", path))
 
 
 async def test_no_route_reveals_a_canceled_event(scene):

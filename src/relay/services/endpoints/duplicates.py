@@ -19,7 +19,7 @@ MAX_COMPARED = 200
 
 async def duplicate_warnings(ctx: Context, current: Endpoint | None, config: EndpointConfig) -> list[str]:
     """Warn if a new or changed endpoint duplicates a stored one."""
-    if not may_add_duplicate(current and current.config, config):
+    if not may_add_duplicate(current.config if current else None, config):
         return []
     reader = ctx.deps.endpoints.routing
     others = await reader.with_similar_url(ctx.tenant, config, MAX_COMPARED)

@@ -208,7 +208,9 @@ async def _plan_creation(plan: Plan, snapshot: TenantSnapshot, fields: Fields, r
 
 
 def _warn_of_duplicates(plan: Plan, unlisted: list[EndpointConfig]) -> None:
-    changes = [(each.before and each.before.config, each.after) for each in plan.proposal.endpoints if each.after]
+    changes = [
+        (each.before.config if each.before else None, each.after) for each in plan.proposal.endpoints if each.after
+    ]
     changes += [(config, config) for config in unlisted]
     for name, warning in planned_duplicate_warnings(changes, plan.sources):
         plan.warn_of(name, [warning])
