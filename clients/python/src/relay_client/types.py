@@ -956,6 +956,7 @@ class Arrival(TypedDict):
 class ReceiptsChanged(TypedDict):
     dry_run: bool
     count: int
+    left_out: int
     not_found: list[str]
     deliveries: list[Arrival]
 
