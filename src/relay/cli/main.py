@@ -10,6 +10,7 @@ import gc
 import re
 import sys
 from collections.abc import Sequence
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 
@@ -17,7 +18,7 @@ import click
 
 from relay import __version__
 from relay.cli.groups import ROOT, Group, warn_of_variables
-from relay.cli.input.tenant import tenant_option
+from relay.cli.input.tenant import accepts_tenant, tenant_option
 from relay.cli.output.streams import Streams, open_streams
 from relay.cli.spellings import SECTIONS
 from relay.command_errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
@@ -43,7 +44,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if arguments is None:
         arguments = sys.argv[1:]
         _skip_unneeded_work()
-    with open_streams() as streams:
+    with open_streams(partial(accepts_tenant, relay)) as streams:
         streams.arguments = arguments
         code = _run(list(arguments), streams)
         return streams.finish(code)

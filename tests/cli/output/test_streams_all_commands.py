@@ -498,7 +498,7 @@ def test_child_processes_inherit_reopened_streams() -> None:
     child = "import os; [os.fstat(each) for each in range(3)]"
     code = (
         "import subprocess, sys\nfrom relay.cli.output.streams import open_streams\n"
-        f"with open_streams():\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
+        f"with open_streams(None):\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
     )
     args = ["sh", "-c", 'exec "$0" -c "$1" <&- >&- 2>&-', sys.executable, code]
     assert subprocess.run(args, timeout=START_SECONDS, check=False).returncode == 0

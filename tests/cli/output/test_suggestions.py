@@ -3,6 +3,7 @@
 import io
 import re
 import shlex
+from functools import partial
 
 import pytest
 
@@ -15,6 +16,8 @@ from tests.cli.commands.resources.organization import URL, acme, operator  # noq
 from tests.cli.conftest import run_on_terminal
 
 # ruff: noqa: F811 - the fixtures are arguments
+
+ACCEPTS_TENANT = partial(accepts_tenant, root)
 
 
 @pytest.fixture
@@ -57,7 +60,7 @@ def test_users_text_is_unchanged(acme, customer):
 
 def test_verbatim_note_is_unchanged():
     stderr = io.StringIO()
-    streams = Streams(io.StringIO(), stderr)
+    streams = Streams(io.StringIO(), stderr, ACCEPTS_TENANT)
     streams.tenant = "c"
     streams.note_verbatim("`relay top`")
     assert stderr.getvalue() == "relay: `relay top`\n"
@@ -74,7 +77,7 @@ def test_verbatim_note_is_unchanged():
     ],
 )
 def test_option_is_placed_and_quoted(message, tenant, expected):
-    assert commands_in_tenant(message, tenant, (), accepts_tenant) == expected
+    assert commands_in_tenant(message, tenant, (), ACCEPTS_TENANT) == expected
 
 
 @pytest.mark.parametrize(
@@ -82,7 +85,7 @@ def test_option_is_placed_and_quoted(message, tenant, expected):
     ['"a `relay top`"', "'`relay top`'", "`relay typed`", "`relay top --tenant=x`", "`relay keys create --local`"],
 )
 def test_quotations_and_commands_with_their_own_scope_are_unchanged(message):
-    assert commands_in_tenant(message, "c", ["a `relay typed`"], accepts_tenant) == message
+    assert commands_in_tenant(message, "c", ["a `relay typed`"], ACCEPTS_TENANT) == message
 
 
 def all_commands(group, path):
@@ -97,7 +100,7 @@ def all_commands(group, path):
 def test_exactly_the_commands_that_accept_a_tenant_get_one():
     for path, command in all_commands(root, "relay"):
         accepts = any("--tenant" in param.opts for param in command.params)
-        assert (in_tenant(path, "c", accepts_tenant) != path) == (accepts and "admin tenants" not in path), path
+        assert (in_tenant(path, "c", ACCEPTS_TENANT) != path) == (accepts and "admin tenants" not in path), path
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
-from importlib import import_module
 
 import click
 
@@ -94,9 +93,9 @@ def selected_tenant() -> str | None:
     return streams.tenant if streams else None
 
 
-def accepts_tenant(words: Sequence[str], tenant: str) -> bool:
+def accepts_tenant(root: click.Command, words: Sequence[str], tenant: str) -> bool:
     """Return whether the command line that starts with these words takes `--tenant` with this value."""
-    command: click.Command = import_module("relay.cli.main").relay
+    command = root
     for word in words[1:]:
         subcommand = command.get_command(click.Context(command), word) if isinstance(command, click.Group) else None
         if subcommand is None:

@@ -12,7 +12,7 @@ import contextlib
 import json
 import os
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from importlib import import_module
 from itertools import islice
@@ -21,13 +21,19 @@ from typing import TextIO
 from relay.cli.output.escaping import printable
 from relay.command_errors import DONE, FAILED
 
+AcceptsTenant = Callable[[Sequence[str], str], bool]
+
 _FRAGMENTS_PER_WRITE = 10_000
 
 
 class Streams:
-    """A command's stdout and stderr. `json_requested` and `text_requested` reflect --json and --text."""
+    """A command's stdout and stderr. `json_requested` and `text_requested` reflect --json and --text.
 
-    def __init__(self, out: TextIO, err: TextIO) -> None:
+    `accepts_tenant` returns whether the command line that starts with the given words takes this `--tenant`.
+    """
+
+    def __init__(self, out: TextIO, err: TextIO, accepts_tenant: AcceptsTenant = lambda _words, _tenant: False) -> None:
+        self._accepts_tenant = accepts_tenant
         self._out = out
         self._err = err
         self._is_terminal = out.isatty()
@@ -97,8 +103,7 @@ class Streams:
             return text
         # Import this lazily, so that `relay --help` loads no other package.
         wording = import_module("relay.wording.commands")
-        accepts = import_module("relay.cli.input.tenant").accepts_tenant
-        rewritten: str = wording.commands_in_tenant(text, self.tenant, self.arguments, accepts)
+        rewritten: str = wording.commands_in_tenant(text, self.tenant, self.arguments, self._accepts_tenant)
         return rewritten
 
     def error(self, text: str) -> None:
@@ -144,10 +149,10 @@ class Streams:
 
 
 @contextmanager
-def open_streams() -> Iterator[Streams]:
+def open_streams(accepts_tenant: AcceptsTenant) -> Iterator[Streams]:
     """Yield this process's streams. Unencodable characters are escaped, and closed streams discard their output."""
     _fill_descriptors()
-    yield Streams(_prepare_stream("stdout"), _prepare_stream("stderr"))
+    yield Streams(_prepare_stream("stdout"), _prepare_stream("stderr"), accepts_tenant)
 
 
 def _fill_descriptors() -> None:

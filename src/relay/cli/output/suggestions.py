@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+from functools import partial
 
 import click
 
@@ -21,7 +22,8 @@ def suggest(*arguments: str) -> str:
     if tenant is None:
         return command_line(*arguments)
     reference = customer_reference(tenant)  # A backtick in a uid would seem to end the command.
-    return in_tenant(command_line(*arguments), tenant if "`" in reference else reference, accepts_tenant)
+    accepts = partial(accepts_tenant, click.get_current_context().find_root().command)
+    return in_tenant(command_line(*arguments), tenant if "`" in reference else reference, accepts)
 
 
 def repeat_in(tenant: str) -> str:
