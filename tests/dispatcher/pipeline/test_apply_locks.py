@@ -15,8 +15,8 @@ from relay.domain.endpoints.config import Ordering
 from relay.domain.telemetry.events import DeadLettered, DeliveriesHandedBack, EndpointThrottled, ReceiptsClosed
 from relay.store.auth.tenants import TenantStore
 from relay.store.queue.deliveries import Queue
-from tests.dispatcher.pipeline.test_chats import HOOK, configure_chat, platforms
 from tests.store.harness import TENANT, new_id
+from tests.support.chats import HOOK, configure_chat, platforms
 from tests.support.claiming import claim_due
 from tests.support.runtime import fast_runtime, real_runtime
 

@@ -7,7 +7,6 @@ import logging
 from contextlib import AsyncExitStack
 from typing import Any
 
-import httpx
 import pytest
 
 from relay.domain.auth.secret import Secret
@@ -16,57 +15,35 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import (
-    AttemptsRecorded,
     DeadLettered,
     EndpointDisabled,
     EndpointThrottled,
-    ReceiptsClosed,
     RetriesScheduled,
 )
 from relay.transports.interface import Platforms
 from tests.dispatcher.test_redrive import request_redrive, until_attempts
+from tests.support.chats import (
+    BOT,
+    DISCORD,
+    GROUP,
+    HOOK,
+    TELEGRAM,
+    attempts,
+    chat_messages,
+    closed,
+    configure_chat,
+    platforms,
+)
 from tests.support.deliveries import new_id
 from tests.support.dispatching import PERMISSIVE_POLICY, TENANT, DispatchHarness
 from tests.support.forbidden import ConnectionTrap
 from tests.support.servers.receiver import Receiver
 from tests.support.variants import slow_after
 
-BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
-HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
-GROUP = "telegram://-1001234567890"
-TELEGRAM, DISCORD = (GROUP, BOT), ("discord://4711", HOOK)
 BOTH = pytest.mark.parametrize(("url", "secret"), [TELEGRAM, DISCORD])
 ONE_THEN_BOTH = pytest.mark.parametrize(("url", "secret"), slow_after(1, [TELEGRAM, DISCORD]))
 CONTROL = {GROUP: "/telegram/-1001234567890", "discord://4711": "/discord/4711", "slack://T1/B2": "/slack/B2"}
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
-
-
-def platforms(receiver: Receiver) -> Platforms:
-    """Return platform URLs that point at the receiver's fakes."""
-    return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"), slack=receiver.url(""))
-
-
-# Without `verify=False`, httpx loads the CA bundle for each request, even over plain HTTP.
-PLAIN_HTTP = {"trust_env": False, "verify": False}
-
-
-def configure_chat(receiver: Receiver, path: str) -> None:
-    """Configure a fake chat's errors or rate limit."""
-    assert httpx.post(receiver.url(path), **PLAIN_HTTP).status_code == 204
-
-
-def chat_messages(receiver: Receiver, path: str) -> list[Any]:
-    """Return the messages that a fake chat has accepted."""
-    data: list[Any] = httpx.get(receiver.url(path), **PLAIN_HTTP).json()["data"]
-    return data
-
-
-def closed(harness: DispatchHarness) -> int:
-    return sum(each.count for each in harness.emitted(ReceiptsClosed))
-
-
-def attempts(harness: DispatchHarness) -> int:
-    return sum(len(each.attempts) for each in harness.emitted(AttemptsRecorded))
 
 
 @BOTH

@@ -9,7 +9,7 @@ import pytest
 
 from relay.domain.delivery.backoff import PATIENT
 from relay.transports.chat.driver import CHAT_DEFAULTS
-from tests.dispatcher.pipeline.test_chats import HOOK, attempts, chat_messages, closed, configure_chat, platforms
+from tests.support.chats import HOOK, attempts, chat_messages, closed, configure_chat, platforms
 from tests.support.dispatching import TUNING
 
 CHAT_LIMITS = {name: CHAT_DEFAULTS[name] for name in ("max_in_flight", "rate_per_second", "burst", "retry")}

@@ -9,8 +9,8 @@ from playwright.async_api import expect
 
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
 from relay.wording.causes import CHAT_GONE
-from tests.dispatcher.pipeline.test_chats import chat_messages, configure_chat
 from tests.support.browser import PHONE, assert_fits_viewport, monitored, running_browser
+from tests.support.chats import chat_messages, configure_chat
 from tests.support.installation import Installation, eventually, free_port
 from tests.support.portal import Portal, open_page
 from tests.support.servers.receiver import Receiver
