@@ -11,6 +11,8 @@ from ssl import SSLContext
 from threading import Thread
 from typing import Any
 
+from relay import __version__
+from relay.api_client.recognition import PROBE_PATH
 from tests.support.installation import LOOPBACK
 
 
@@ -59,8 +61,11 @@ def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None
                 self.headers.get("idempotency-key"),
                 self.headers.get("relay-tenant"),
             )
-            api.calls.append(call)
-            response = api.respond(call)
+            if call.path == PROBE_PATH and not api.calls:  # A command reads the version before its first write.
+                response = 404, {"code": "not_found"}
+            else:
+                api.calls.append(call)
+                response = api.respond(call)
             if response is DROP_RESPONSE:
                 self.close_connection = True
                 return
@@ -68,6 +73,7 @@ def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None
             body = b"" if status == 204 else json.dumps(document).encode()
             self.send_response(status)
             self.send_header("content-type", "application/json")
+            self.send_header("relay-version", __version__)
             self.send_header("content-length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)

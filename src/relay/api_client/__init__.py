@@ -22,7 +22,8 @@ from urllib.parse import unquote, urlencode, urlsplit
 import httpx
 
 from relay import __version__
-from relay.api_client.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
+from relay.api_client.recognition import PROBE_PATH, describe, is_authenticated_error, is_relays_success, parse_problem
+from relay.api_client.versions import require_current_server
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.references import ALL_TENANTS, UNKNOWN_CUSTOMER
 from relay.domain.causes import causes
@@ -95,10 +96,14 @@ class ApiClient:
 
     `default_organization` returns the organization whose customers the command includes by default, if any.
     `omits_customers` is true if the command has noted that it leaves an organization's customers out.
+    Unless `any_version` is set, the first request raises `ServerTooOld` for an older server, and changes nothing.
     """
 
-    def __init__(self, http: httpx.Client, decode: Callable[[bytes], Any] = json.loads) -> None:
+    def __init__(
+        self, http: httpx.Client, decode: Callable[[bytes], Any] = json.loads, *, any_version: bool = False
+    ) -> None:
         self._decode = decode
+        self._accepts_version = any_version
         self.http = http
         self.default_organization: Callable[[], str | None] = lambda: None
         self.omits_customers = False
@@ -167,11 +172,25 @@ class ApiClient:
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
+        if method != "GET" and not self._accepts_version:
+            self.check_version()
         raw_headers = []
         for name, value in headers.items():
             raw_headers.append((name.encode(), value if isinstance(value, bytes) else value.encode()))
         with self._network_errors():
             return self._require_success(self.http.request(method, path, content=content, headers=raw_headers))
+
+    def check_version(self) -> None:
+        """Read the server's version. Raise `ServerTooOld`, or the error that prevents reading it."""
+        try:
+            with self._network_errors():
+                response = self.http.get(PROBE_PATH)
+        except NoResponse as error:
+            raise Unreachable(str(error)) from error  # The request that needed the version was not sent.
+        if not is_authenticated_error(response):
+            raise self._api_error(response)
+        require_current_server(response, self._server)
+        self._accepts_version = True
 
     def download(self, path: str, query: Mapping[str, str | None]) -> Iterator[bytes]:
         """Yield a response's body as it arrives. Raise `CommandFailed` if the request fails or the body ends early."""
@@ -201,20 +220,29 @@ class ApiClient:
 
     def _require_success(self, response: httpx.Response) -> httpx.Response:
         """Return the response if it is a success that came from Relay. Otherwise, raise `ApiError`."""
+        is_success = self._is_success(response)
+        if not self._accepts_version and (is_success or is_authenticated_error(response)):
+            require_current_server(response, self._server)
+            self._accepts_version = True
+        if not is_success:
+            raise self._api_error(response)
+        return response
+
+    def _is_success(self, response: httpx.Response) -> bool:
         if response.request.method == "DELETE" and response.status_code == httpx.codes.NO_CONTENT:
             # A 204 has no body that shows that it came from Relay. So request a path that does not exist: Relay rejects
             # it, unlike a server that accepts every request.
-            if self.http.get(PROBE_PATH).is_error:
-                return response
-        elif response.is_success and is_relays_success(response):
-            return response
+            return self.http.get(PROBE_PATH).is_error
+        return response.is_success and is_relays_success(response)
+
+    def _api_error(self, response: httpx.Response) -> ApiError:
         problem = parse_problem(response) if response.is_error else None
         retry_after = response.headers.get("retry-after", "")
         retry_after_seconds = int(retry_after[:9]) if retry_after.isdecimal() else 0  # Nine digits bound the value.
         message = _error_message(response, problem, self._server)
         if problem and problem.get("detail") == UNKNOWN_CUSTOMER:
             message += self._customer_name_hint(response.request)
-        raise ApiError(message, response.status_code, problem, retry_after_seconds)
+        return ApiError(message, response.status_code, problem, retry_after_seconds)
 
     def _customer_name_hint(self, failed: httpx.Request) -> str:
         """Return a hint if the request used a customer's name as its uid. A failed search only omits the hint."""
@@ -267,11 +295,13 @@ def connect(
     timeout: httpx.Timeout | float = TIMEOUT,
     *,
     tenant_header: bool = True,
+    any_version: bool = False,
     decode: Callable[[bytes], Any] = json.loads,
 ) -> Iterator[ApiClient]:
     """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY` and acts in `RELAY_TENANT`.
 
     Turn `tenant_header` off if the requests name the tenant themselves, in a filter or in the body.
+    Set `any_version` only for publishing, whose requests work with an older server, and for the doctor.
 
     Raise `CommandFailed` if the API key is malformed or the CA certificates cannot be read.
     """
@@ -295,7 +325,7 @@ def connect(
         # A redirect could send the API key to another address.
         follow_redirects=False,
     ) as http:
-        yield ApiClient(http, decode)
+        yield ApiClient(http, decode, any_version=any_version)
 
 
 def is_loopback_url(url: str) -> bool:

@@ -57,6 +57,12 @@ def parse_problem(response: httpx.Response) -> Problem | None:
     return cast("Problem", document) if isinstance(code, str) and code.islower() else None
 
 
+def is_authenticated_error(response: httpx.Response) -> bool:
+    """Return whether this is an error that every release returns only after it has accepted the credential."""
+    problem = parse_problem(response) if response.is_error else None
+    return problem is not None and problem["code"] in ("not_found", "scope_missing")
+
+
 def json_object(response: httpx.Response) -> dict[str, Any] | None:
     response.read()
     try:

@@ -31,6 +31,9 @@ if TYPE_CHECKING:
 ACCOUNT = "relay.account"
 """The key of the `ConnectionMemoryAccount` in an ASGI scope."""
 
+AUTHENTICATED = "relay.authenticated"
+"""A key that is in the ASGI scope once the request has authenticated."""
+
 SMALL_BYTES = 32 * 1024
 """The most memory that a connection can hold and still count as small."""
 
@@ -271,6 +274,7 @@ class ConnectionMemoryAccount:
 
 def mark_authenticated(scope: Scope) -> None:
     """Protect the request's connection from being shed. Every route that authenticates must do this."""
+    scope[AUTHENTICATED] = True
     if (account := scope.get(ACCOUNT)) is not None:
         account.authenticate()
 

@@ -14,6 +14,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from relay.web.bodies import Disconnected, RequestBody, send_response
 from relay.web.problems import INTERNAL_ERROR, ProblemError
+from relay.web.version import version_headers
 
 logger = logging.getLogger(__name__)
 
@@ -59,7 +60,8 @@ def _is_browser_at_root(scope: Scope) -> bool:
 class ErrorMiddleware:
     """Middleware that turns exceptions into problem documents, and closes connections with an unread body.
 
-    It stores the request's `RequestBody` in the ASGI scope under the key `REQUEST_BODY`.
+    It names the version in the response to an authenticated request. It stores the request's `RequestBody` in the ASGI
+    scope under the key `REQUEST_BODY`.
     """
 
     REQUEST_BODY = "relay.intake"
@@ -73,26 +75,27 @@ class ErrorMiddleware:
             return
         request_body = RequestBody.from_scope(scope, receive)
         scope[self.REQUEST_BODY] = request_body
-        sender = _ClosingSender(request_body, send)
+        sender = _ClosingSender(scope, request_body, send)
         try:
             await self._app(scope, request_body.receive, sender.send)
         except Disconnected:
             return
         except ProblemError as error:
-            await send_response(error.problem.to_response(), request_body, send)
+            await send_response(error.problem.to_response().with_headers(version_headers(scope)), request_body, send)
         except Exception:
             logger.exception("request_met_bug")
             if sender.started:
                 raise
-            await send_response(INTERNAL_ERROR.to_response(), request_body, send)
+            await send_response(INTERNAL_ERROR.to_response().with_headers(version_headers(scope)), request_body, send)
 
 
 class _ClosingSender:
     """A `send` wrapper that closes the connection after the response if the request body is unread."""
 
-    __slots__ = ("_is_body_unread", "_request_body", "_send", "started")
+    __slots__ = ("_is_body_unread", "_request_body", "_scope", "_send", "started")
 
-    def __init__(self, request_body: RequestBody, send: Send) -> None:
+    def __init__(self, scope: Scope, request_body: RequestBody, send: Send) -> None:
+        self._scope = scope
         self._request_body = request_body
         self._send = send
         self._is_body_unread = False
@@ -102,8 +105,10 @@ class _ClosingSender:
         if message["type"] == "http.response.start":
             self.started = True
             self._is_body_unread = not self._request_body.ended
+            headers = [*message.get("headers", ()), *version_headers(self._scope)]
             if self._is_body_unread:
-                message = {**message, "headers": [*message.get("headers", ()), (b"connection", b"close")]}
+                headers.append((b"connection", b"close"))
+            message = {**message, "headers": headers}
         elif self._is_body_unread and not message.get("more_body", False):
             # Keep the response open while the body is discarded. Closing with unread data could reset the connection
             # before the client has read the response.

@@ -17,6 +17,9 @@ class HttpResponse(Struct, frozen=True):
     body: bytes
     headers: Headers = ()
 
+    def with_headers(self, headers: Headers) -> HttpResponse:
+        return HttpResponse(self.status, self.media_type, self.body, self.headers + headers)
+
     def all_headers(self) -> Headers:
         if self.status == 204:
             return self.headers

@@ -16,7 +16,7 @@ import pytest
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate, migrations
-from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.cli.conftest import Shell, only_line
 from tests.extras.svix.api.harness import Server
 from tests.released.database.vendors import ingest_path, sign
 from tests.store.db.test_fence_hold import migrate_until
@@ -182,38 +182,19 @@ def shell(old, installation):
         return Shell(RELAY_URL=gateway.url, RELAY_API_KEY=installation.create_key())
 
 
-def test_commands_work_before_the_gateway_is_upgraded(shell, receiver):
-    shell.run_json("endpoints", "create", receiver.url("/status/422"), "--name", "rejects", "--type", "order.late")
-    shell.run("events", "show", shell.run_json("send", "order.late")["receipt_id"], "--watch")
-    commands = [
-        f"sources create shop --provider token --forward-to {receiver.url()}",
-        f"endpoints create {receiver.url()} --name orders",
-        "send order.paid --subject ada",
-        f"notices add {receiver.url()}?notices",
-        f"notices remove {receiver.url()}?notices",
-        "sources list",
-        "sources show shop",
-        "sources update shop --id-from body:id",
-        "sources pause shop",
-        "sources resume shop",
-        "endpoints list",
-        "endpoints show orders",
-        "endpoints pause orders",
-        "endpoints resume orders",
-        "endpoints disable orders",
-        "events list",
-        "dlq list",
-        "recover --since 1h --dry-run",
-        "doctor",
-        "events erase --subject ada --yes",
-    ]
+async def test_only_publishing_and_the_doctor_work_before_the_gateway_is_upgraded(shell, installation, receiver):
+    endpoints = await installation.value("select count(*) from endpoints")
 
-    results = {command: shell.run(*command.split(), "--text") for command in commands}
+    for command in (f"endpoints create {receiver.url()} --name orders", "endpoints list", "keys list"):
+        refused = shell.run(*command.split())
+        assert (refused.returncode, refused.stdout) == (1, b"")
+        assert ".".join(THIS_RELEASE.split(".")[:2]) in only_line(refused.stderr)
 
-    assert {command: result.stderr for command, result in results.items() if result.returncode} == {}
-    assert "relay recover" in run_on_terminal(shell, "endpoints", "show", "rejects")
-    assert "Nothing was removed" in run_on_terminal(shell, "endpoints", "delete", "rejects", typed=b"n\n")
-    assert "0.12.0" in only_line(shell.run("listen", receiver.url(), "--tenant", "*").stderr)  # Remove in 0.13.0.
+    assert await installation.value("select count(*) from endpoints") == endpoints
+    assert shell.run_json("send", "order.paid")["receipt_id"]
+    report = shell.run_json("doctor")
+    levels = {check["check"]: check["level"] for check in report["checks"]}
+    assert (levels["version"], levels["endpoints"]) == ("warning", "ok")
 
 
 @pytest.mark.slow

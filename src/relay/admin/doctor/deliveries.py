@@ -7,6 +7,7 @@ and the verdicts `warn` and `page` mean warning and critical.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Coroutine, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -15,7 +16,8 @@ from relay.admin.doctor import backlog, customers, endpoints, failing, notices, 
 from relay.admin.doctor.documents import REQUEST_SECONDS, Documents, over_http, until_timeout
 from relay.admin.doctor.findings import NOT_CHECKED, Findings, failure, ok, warning, with_timeout
 from relay.admin.doctor.problems import ProblemList, problem_findings
-from relay.api_client import NoResponse, connect
+from relay.api_client import ApiClient, ApiError, NoResponse, connect
+from relay.api_client.versions import ServerTooOld
 from relay.command_errors import CommandFailed
 from relay.settings import Settings
 from relay.wording import signals as wording
@@ -37,10 +39,22 @@ _TIMEOUT_ADVICE = "Check the database's load."
 async def diagnose_through_api(settings: Settings, endpoint: str | None) -> Findings:
     """Check all the tenants that RELAY_API_KEY can see, or only the endpoint with the given name or ID."""
     try:
-        with connect(settings, REQUEST_SECONDS, tenant_header=False) as client:
-            return await diagnose_deliveries(Documents(over_http(client), settings.tenant), endpoint)
+        with connect(settings, REQUEST_SECONDS, tenant_header=False, any_version=True) as client:
+            about_version = await _diagnose_version(client)
+            return about_version + await diagnose_deliveries(Documents(over_http(client), settings.tenant), endpoint)
     except CommandFailed as error:
         return (failure(Documents.check, str(error)),)
+
+
+async def _diagnose_version(client: ApiClient) -> Findings:
+    """Only warn of an older server, because the doctor must work during an upgrade."""
+    try:
+        await asyncio.to_thread(client.check_version)
+    except ServerTooOld as error:
+        return (warning("version", str(error)),)
+    except ApiError:
+        pass  # The next request gets the same error, and reports it with the checks that it prevents.
+    return ()
 
 
 async def diagnose_deliveries(api: Documents, endpoint: str | None = None) -> Findings:
@@ -100,8 +114,8 @@ async def _diagnose_all(api: Documents) -> Findings:
 
 def _read_problems(signals: Sequence[SignalsShown], *, is_widespread: bool) -> ProblemList:
     """Combine the tenants' open problems. `is_widespread` means that many customers are failing at once."""
-    problems = [problem for response in signals for problem in response.get("problems", ())]
-    is_complete = not any(response.get("problems_incomplete", True) for response in signals)
+    problems = [problem for response in signals for problem in response["problems"]]
+    is_complete = not any(response["problems_incomplete"] for response in signals)
     return ProblemList(problems, is_complete, datetime.fromisoformat(signals[-1]["at"]), is_widespread)
 
 

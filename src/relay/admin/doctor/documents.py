@@ -103,7 +103,7 @@ class Documents:
         signals: SignalsShown | None = await self._get_if_allowed(
             "/v1/signals", query | {"check_channels": "true"}, tenant
         )
-        if signals is not None and (signals.get("problems") or not signals.get("problems_incomplete")):
+        if signals is not None and (signals["problems"] or not signals["problems_incomplete"]):
             return signals
         # A slow search for channels must not hide the other problems.
         unchecked: SignalsShown = await self._get("/v1/signals", query, tenant)

@@ -50,7 +50,7 @@ async def diagnose_endpoints(
 
     to_report = await _with_tenant_names(api, problems.select_failing(unhealthy))
     findings = list(failing.failing_findings(to_report, is_complete=listing.is_complete))
-    missing = {problem["subject_id"]: problem.get("missing", 0) for problem in problems.problems}  # 0.11.0 omits it.
+    missing = {problem["subject_id"]: problem["missing"] for problem in problems.problems}
     findings += (_stopped_finding(endpoint, missing.get(endpoint["id"], 0)) for endpoint in stopped[:MAX_LISTED])
     if len(stopped) > MAX_LISTED:
         findings.append(warning("endpoints", "More endpoints are disabled or paused. See `relay endpoints list`."))

@@ -77,5 +77,5 @@ def _read_backlog(relay: ApiClient, path: str) -> Backlog:
         scheduled=health["scheduled"],
         in_flight=health["in_flight"],
         dead=health["dead"],
-        skipped=health.get("skipped", 0),  # A 0.11.0 server omits it.
+        skipped=health["skipped"],
     )

@@ -169,7 +169,7 @@ def warn_if_no_customer(streams: Streams, receipt_id: str, remedy: str) -> None:
     """Warn if an event that has no deliveries went to an organization instead of one of its customers."""
     settings = read_settings()
     try:
-        with connect(settings, _HINT_TIMEOUT_SECONDS) as relay:
+        with connect(settings, _HINT_TIMEOUT_SECONDS, any_version=True) as relay:
             receipt: ReceiptDetail = relay.call("GET", f"/v1/receipts/{receipt_id}")
     except CommandFailed:
         # The event was accepted, so the command must succeed. An `ingest` key, for example, cannot read receipts.

@@ -63,7 +63,7 @@ def import_svix(streams: Streams, /, url: str, strict: bool, **flags: bool) -> N
     settings, options = read_settings(), Options(**flags)
     key = "" if settings.api_key is None else settings.api_key.expose()
     svix = Server("Svix", url, os.environ.get(_TOKEN_VARIABLE, "").strip(), _TOKEN_VARIABLE)
-    relay = Server("Relay", settings.url, key, "RELAY_API_KEY", settings.tenant)
+    relay = Server("Relay", settings.url, key, "RELAY_API_KEY", settings.tenant, is_relay=True)
     with connect(svix, streams.note) as source, connect(relay, streams.note) as target:
         importer = Importer(source, target, options)
         try:

@@ -142,7 +142,7 @@ def remove(relay: ApiClient, streams: Streams, target: str) -> None:
     deleted = " The endpoint was deleted." if removed["endpoint_deleted"] else ""
     streams.result(removed, printable(f"{removed['name']} gets no more notices.{deleted}"))
     notices: NoticesShown = relay.call("GET", PATH)
-    streams.warn(*removed.get("warnings", ()), *notices["warnings"])  # A 0.11.0 server omits the first.
+    streams.warn(*removed["warnings"], *notices["warnings"])
 
 
 def _show_added(added: RecipientAdded, streams: Streams) -> None:

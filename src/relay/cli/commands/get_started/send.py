@@ -114,7 +114,7 @@ def command(  # noqa: PLR0913 - one parameter per option
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
-        with connect(read_settings()) as relay:
+        with connect(read_settings(), any_version=True) as relay:
             send_batch(relay, batch, streams)
         return
     if event_type is None:
@@ -131,7 +131,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     headers |= _label_headers(ordering_key, subject, channels)
     if deliver_at is not None:
         headers["relay-deliver-at"] = _delivery_time(deliver_at, datetime.now(UTC))
-    with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
+    with connect(read_settings(), any_version=True) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     _print_receipt(streams, response.json(), is_duplicate="relay-idempotent-replay" in response.headers)
 
