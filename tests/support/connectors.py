@@ -17,8 +17,17 @@ from tests.support.dispatching import make_dialer
 
 
 def cached(target, prepared):
-    fields = (target.endpoint_id, target.tenant, target.revision, target.name, target.ack, target.retry)
-    return CachedEndpoint(*fields, prepared, connect=prepared.connect, tls=target.tls)
+    return CachedEndpoint(
+        endpoint_id=target.endpoint_id,
+        tenant=target.tenant,
+        revision=target.revision,
+        consumer=target.name,
+        options=target.options,
+        retry=target.retry,
+        prepared=prepared,
+        connect=getattr(prepared, "connect", None),
+        tls=target.tls,
+    )
 
 
 @asynccontextmanager

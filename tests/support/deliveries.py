@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import time
+from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 from uuid import UUID
@@ -13,7 +14,7 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.endpoints.config import AckMode, SignatureProfile
+from relay.domain.endpoints.config import DeliveryOptions
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.envelope import JournalPosition
 
@@ -61,12 +62,16 @@ def destination(**changes: Any) -> Destination:
         "name": "ledger-writer",
         "url": "http://127.0.0.1:9099/ok",
         "transport": "http",
-        "signature": SignatureProfile.RELAY,
-        "ack": AckMode.RESPONSE,
+        "options": DeliveryOptions(),
         "secret": Secret("whsec_" + "A" * 43 + "="),
         "previous_secret": None,
         "headers": (),
         "retry": DEFAULT,
-        "timeout_seconds": None,
     }
-    return Destination(**{**fields, **changes})
+    return changed(Destination(**fields), **changes)
+
+
+def changed(target: Destination, **changes: Any) -> Destination:
+    """Return a destination with other values of its fields or its delivery options."""
+    options = {name: changes.pop(name) for name in list(changes) if hasattr(target.options, name)}
+    return replace(target, options=replace(target.options, **options), **changes)

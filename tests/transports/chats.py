@@ -13,6 +13,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare
+from tests.support.deliveries import changed
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
@@ -23,14 +24,14 @@ PLATFORMS = Platforms(
 )
 
 _CHAT = {"signature": SignatureProfile.NONE, "headers": (), "previous_secret": None}
-TELEGRAM = replace(
+TELEGRAM = changed(
     DESTINATION,
     transport="telegram",
     url="telegram://-1001234567890",
     secret=Secret(BOT),
     **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
-DISCORD = replace(
+DISCORD = changed(
     DESTINATION,
     transport="discord",
     url="discord://4711",

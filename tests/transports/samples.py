@@ -7,7 +7,7 @@ from uuid import UUID
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.config import AckMode, SignatureProfile
+from relay.domain.endpoints.config import DeliveryOptions
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import new_secret
 from relay.domain.events.envelope import JournalPosition
@@ -23,13 +23,11 @@ DESTINATION = Destination(
     name="billing",
     url="https://example.com/hook?token=abc",
     transport="http",
-    signature=SignatureProfile.RELAY,
-    ack=AckMode.RESPONSE,
+    options=DeliveryOptions(),
     secret=new_secret(bytes(range(32))),
     previous_secret=new_secret(bytes(range(1, 33))),
     headers=(("Authorization", "Bearer a.b-c"), ("X-Api-Key", "k")),
     retry=RetryPolicy(max_attempts=12, base_seconds=2, max_seconds=300, window_seconds=1800, jitter=0.2),
-    timeout_seconds=None,
 )
 CLAIMED = ClaimedDelivery(
     id=UUID("0197c0de-0000-7000-8000-000000000001"),

@@ -2,7 +2,6 @@
 
 import json
 from base64 import b64encode
-from dataclasses import replace
 from urllib.parse import quote
 
 import pytest
@@ -19,11 +18,12 @@ from relay.transports.http.redaction import build_redactor
 from relay.transports.http.request import build, prepare
 from relay.transports.redaction import MIN_PREFIX_LENGTH, MessageRedactor, Redactor
 from relay.transports.transformed import TransformedDestination
+from tests.support.deliveries import changed
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 TOKEN, PASSWORD = "t0ken-of-the-url", "p%40ssw0rd-of-the-url"
 BEARER, BASIC, API_KEY = "bearer.of-the-header", "dXNlcjpvcGVuIHNlc2FtZQ==", "key-of-the-header"
-WITH_CREDENTIALS = replace(
+WITH_CREDENTIALS = changed(
     DESTINATION,
     url=f"https://example.com/hook?token={TOKEN}&p={PASSWORD}&v=1",
     headers=(("Authorization", f"Bearer {BEARER}"), ("X-Other", f"Basic {BASIC}"), ("X-Api-Key", API_KEY)),
@@ -73,10 +73,10 @@ def test_credential_in_utf16_or_utf32_is_redacted(value: str, encoding: str) -> 
 def test_echoed_request_is_stored_without_credentials_or_signature(
     profile: SignatureProfile,
 ) -> None:
-    destination = replace(WITH_CREDENTIALS, signature=profile)
+    destination = changed(WITH_CREDENTIALS, signature=profile)
     prepared = prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0)
     request = build(CLAIMED._replace(sign_with_previous=True), prepared, timestamp=TIMESTAMP, entropy=ENTROPY)
-    unsigned = build(CLAIMED, prepare(replace(destination, signature=SignatureProfile.NONE), user_agent="Relay/1.2.3",
+    unsigned = build(CLAIMED, prepare(changed(destination, signature=SignatureProfile.NONE), user_agent="Relay/1.2.3",
                                       timeout_seconds=10.0), timestamp=TIMESTAMP, entropy=ENTROPY)  # fmt: skip
     echo = "".join(f"{name}: {value}\n" for name, value in request.headers)
     stored = prepared.read(SendResult(200, snippet=echo.encode())).snippet.decode()
@@ -98,7 +98,7 @@ def test_echoed_request_is_stored_without_credentials_or_signature(
     ],
 )
 def test_path_token_of_known_service_is_redacted(url: str) -> None:
-    destination = replace(WITH_CREDENTIALS, url=url)
+    destination = changed(WITH_CREDENTIALS, url=url)
     prepared = prepare(destination, user_agent="", timeout_seconds=10.0)
     assert "t0ken" not in prepared.display_url
     assert prepared.display_url.startswith(url.partition("t0ken")[0])
@@ -124,7 +124,7 @@ def test_response_without_credentials_is_unchanged() -> None:
 
 
 def test_short_header_and_query_values_are_not_redacted() -> None:
-    destination = replace(WITH_CREDENTIALS, url="https://example.com/?v=1&mode=test", headers=(("X-Env", "prod"),))
+    destination = changed(WITH_CREDENTIALS, url="https://example.com/?v=1&mode=test", headers=(("X-Env", "prod"),))
     echo = b"v=1, mode=test: not in production"
     assert read(echo, destination).snippet == echo
 
@@ -151,7 +151,7 @@ def test_redactor_repr_hides_values() -> None:
 
 
 def test_prepared_destination_repr_hides_secret() -> None:
-    destination = replace(WITH_CREDENTIALS, secret=Secret("whsec_" + "S" * 43 + "="))
+    destination = changed(WITH_CREDENTIALS, secret=Secret("whsec_" + "S" * 43 + "="))
     assert "SSSS" not in repr(prepare(destination, user_agent="", timeout_seconds=10.0))
 
 
@@ -159,7 +159,7 @@ def test_prepared_destination_repr_hides_secret() -> None:
 @pytest.mark.parametrize("slash", ["/", "\\/", "%2F"])
 def test_short_path_token_is_redacted_from_an_echoed_path(token: str, slash: str) -> None:
     path = f"/hooks/catch/1/{token}"
-    redactor = build_redactor(replace(DESTINATION, url=f"https://example.com{path}"))
+    redactor = build_redactor(changed(DESTINATION, url=f"https://example.com{path}"))
     snippet = redactor.redact(SendResult(snippet=f"No {path.replace('/', slash)} here".encode())).snippet
     assert snippet.endswith(b"*** here")
     assert token.encode() not in snippet
@@ -167,7 +167,7 @@ def test_short_path_token_is_redacted_from_an_echoed_path(token: str, slash: str
 
 @pytest.mark.parametrize("cut", [0, 1, 20])
 def test_echoed_ed25519_signatures_are_masked(cut):
-    destination = replace(WITH_CREDENTIALS, signature=SignatureProfile.ED25519, secret=Secret("whsk_" + "A" * 43 + "="))
+    destination = changed(WITH_CREDENTIALS, signature=SignatureProfile.ED25519, secret=Secret("whsk_" + "A" * 43 + "="))
     prepared = prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0)
     echo = dict(build(CLAIMED, prepared, timestamp=TIMESTAMP, entropy=ENTROPY).headers)["webhook-signature"].encode()
     assert prepared.read(SendResult(200, snippet=echo[: len(echo) - cut])).snippet == b"v1a,*** v2a,***"
@@ -177,7 +177,7 @@ def test_echoed_ed25519_signatures_are_masked(cut):
     ("encoded", "echo"), [("c2tfbGl2ZV8xMjM0Og==", b"sk_live_1234"), ("not base64", b"not base64")]
 )
 def test_key_sent_as_basic_credentials_is_redacted(encoded, echo):
-    destination = replace(DESTINATION, headers=(("Authorization", f"Basic {encoded}"),))
+    destination = changed(DESTINATION, headers=(("Authorization", f"Basic {encoded}"),))
     assert read(b"who is " + echo + b"?", destination).snippet == b"who is ***?"
 
 
@@ -196,7 +196,7 @@ def read_scripted(body, *, variables=None, headers=None, url=DESTINATION.url, de
 @pytest.mark.parametrize("value", CARRIERS)
 def test_endpoint_headers_script_headers_and_variables_are_masked_alike(value, echo):
     for source in (
-        {"destination": replace(DESTINATION, headers=(("X-A", value),))},
+        {"destination": changed(DESTINATION, headers=(("X-A", value),))},
         {"headers": {"X-A": value}},
         {"variables": {"A": value}},
     ):
@@ -209,7 +209,7 @@ def test_endpoint_headers_script_headers_and_variables_are_masked_alike(value, e
         {"url": "https://example.com/hook?a=open-sesame"},
         {"url": "https://example.com/hook/open-sesame"},
         {"headers": {"Cookie": "a=1; session=open-sesame"}},
-        {"variables": {"A": "open-sesame"}, "destination": replace(DESTINATION, headers=(("X-A", "open-se"),))},
+        {"variables": {"A": "open-sesame"}, "destination": changed(DESTINATION, headers=(("X-A", "open-se"),))},
     ],
 )
 def test_secret_within_a_scripts_request_is_masked(source):
@@ -225,9 +225,9 @@ def test_fragments_are_masked_in_a_scripts_message(fragment):
 @pytest.mark.parametrize("guess", ["o", "x"])
 def test_customers_value_cannot_uncover_the_organizations_credential(guess):
     overlapping, header = f"the-invalid-token-is:{guess}", ("X-A", "open-sesame")
-    with_own_header = replace(DESTINATION, headers=(header, ("X-B", overlapping)), portal_fields=("key:header:x-b",))
+    with_own_header = changed(DESTINATION, headers=(header, ("X-B", overlapping)), portal_fields=("key:header:x-b",))
     for source in (
-        {"destination": replace(DESTINATION, headers=(header,)), "variables": {"A": overlapping}, "customer": True},
+        {"destination": changed(DESTINATION, headers=(header,)), "variables": {"A": overlapping}, "customer": True},
         {"destination": with_own_header},
     ):
         assert read_scripted("the-invalid-token-is:open-sesame!", **source) == b"the-invalid-token-is:***!"

@@ -1,6 +1,5 @@
 """A script's output becomes the endpoint's request."""
 
-from dataclasses import replace
 from hashlib import sha256
 
 import pytest
@@ -9,6 +8,7 @@ from relay.domain.delivery.headers import ENCODING_HEADER
 from relay.domain.transformations.script import Script, Transformed
 from relay.transports.http.request import prepare
 from relay.transports.transformed import TransformedDestination
+from tests.support.deliveries import changed
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 
@@ -26,7 +26,7 @@ def test_only_the_vendors_own_body_has_its_encoding(label, body, expected):
 
 @pytest.mark.parametrize(("of_endpoint", "of_output"), [(False, False), (False, True), (True, False)])
 def test_request_is_public_only_if_the_endpoint_or_the_output_is(of_endpoint, of_output):
-    destination = replace(DESTINATION, public_only=of_endpoint)
+    destination = changed(DESTINATION, public_only=of_endpoint)
     prepared = prepare(destination, user_agent="", timeout_seconds=10.0)
     output = Transformed("POST", "https://example.com/admin", {}, b"{}", public_only=of_output)
     scripted = TransformedDestination(destination, prepared, Script(""), output)

@@ -54,7 +54,7 @@ def script_input(
         forwarded=claimed.forwarded,
         content_type=content_type,
         endpoint_content_type=find_content_type(dict(destination.headers)),
-        method=destination.method,
+        method=destination.options.method,
         signature_headers=signature_headers(destination),
         required_headers=headers_from_script(destination),
         is_http=DRIVERS[destination.transport].is_webhook,

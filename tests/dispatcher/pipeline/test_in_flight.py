@@ -10,11 +10,11 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
 from relay.store.queue.claims import LargePayload
 from relay.transports.http import request as http
+from tests.support import connectors
 from tests.support.deliveries import claimed, destination, new_id
 
 LIMIT, BUDGET, SIZE = 6, 1_000, 100
@@ -26,7 +26,7 @@ ENDPOINTS = [new_id() for _ in range(3)]
 def make_delivery(**changes: Any) -> InFlightDelivery:
     target = destination()
     ready = http.prepare(target, user_agent="Relay/test", timeout_seconds=10.0)
-    cached = CachedEndpoint(target.endpoint_id, target.tenant, 1, target.name, target.ack, target.retry, ready)
+    cached = connectors.cached(target, ready)
     return InFlightDelivery(claimed(**changes), cached, requested_at=0.0, claimed_at=0.0, lease_seconds=60.0)
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
-from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import AckMode, DeliveryOptions, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.reference import EndpointRef
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
@@ -52,16 +52,23 @@ async def test_destination_has_all_send_settings(harness: Harness) -> None:
         name="ledger",
         url=config.url,
         transport="http",
-        signature=SignatureProfile.GITHUB,
-        ack=AckMode.EXPLICIT,
+        options=DeliveryOptions(
+            signature=SignatureProfile.GITHUB,
+            ack=AckMode.EXPLICIT,
+            timeout_seconds=4.0,
+            rate_per_second=config.rate_per_second,
+            burst=config.burst,
+        ),
         secret=Secret("whsec_one"),
         previous_secret=None,
         headers=(("X-A", "1"), ("X-B", "2")),
         retry=DEFAULT,
-        timeout_seconds=4.0,
-        rate_per_second=config.rate_per_second,
-        vendor_failing_limit=24,
     )
+
+
+async def test_endpoints_with_equal_options_share_one_record(harness: Harness) -> None:
+    first, second = await harness.add_endpoints(2)
+    assert (await destination(harness, first)).options is (await destination(harness, second)).options
 
 
 async def test_endpoint_retry_settings_override_defaults(harness: Harness) -> None:

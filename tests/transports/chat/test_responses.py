@@ -16,6 +16,7 @@ from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.discord import driver as discord
 from relay.transports.telegram import driver as telegram
+from tests.support.deliveries import changed
 from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, SLACK, TELEGRAM, event, prepared, read_response
 from tests.transports.samples import CLAIMED, ENTROPY, TIMESTAMP
 
@@ -237,13 +238,13 @@ def test_channel_is_addressed_by_name() -> None:
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_endpoint_timeout_overrides_default(destination: Destination) -> None:
     assert prepared(destination).timeout_seconds == 10.0
-    assert prepared(replace(destination, timeout_seconds=2.5)).timeout_seconds == 2.5
+    assert prepared(changed(destination, timeout_seconds=2.5)).timeout_seconds == 2.5
 
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_endpoint_timeout_extends_read_timeout(destination: Destination) -> None:
     read_timeouts = [
-        prepared(replace(destination, timeout_seconds=timeout))
+        prepared(changed(destination, timeout_seconds=timeout))
         .request(CLAIMED, timestamp=TIMESTAMP, entropy=ENTROPY)
         .silence_seconds
         for timeout in (None, 20.0)
@@ -254,9 +255,9 @@ def test_endpoint_timeout_extends_read_timeout(destination: Destination) -> None
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_malformed_url_or_token_is_rejected(destination: Destination) -> None:
     with pytest.raises(ValueError, match=f"{destination.transport}://"):
-        prepared(replace(destination, url="https://example.com/"))
+        prepared(changed(destination, url="https://example.com/"))
     with pytest.raises(InvalidSecret):
-        prepared(replace(destination, secret=Secret("a/../b")))
+        prepared(changed(destination, secret=Secret("a/../b")))
 
 
 @settings(max_examples=200)

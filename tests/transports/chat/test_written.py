@@ -3,7 +3,6 @@
 import asyncio
 import json
 from contextlib import closing
-from dataclasses import replace
 from html import unescape
 from urllib.parse import unquote
 
@@ -11,6 +10,7 @@ import pytest
 
 from relay.domain.transformations.script import Script, ScriptFailure, ScriptResult, Transformed
 from relay.transports.transformed import TransformedDestination, script_input, with_chat_message
+from tests.support.deliveries import changed
 from tests.transports.chats import DISCORD, SLACK, TELEGRAM, event, message, prepared
 from tests.transports.samples import ENTROPY, TIMESTAMP
 
@@ -90,7 +90,7 @@ def test_unchanged_payload_is_a_message_only_if_the_script_names_its_content():
     ],
 )
 def test_script_cannot_choose_the_recipient(destination, thread, output, body):
-    destination = replace(destination, url=f"{destination.url}?thread_id={thread}")
+    destination = changed(destination, url=f"{destination.url}?thread_id={thread}")
     assert sent(destination, output, code=json.dumps(output)) == body
 
 

@@ -19,6 +19,7 @@ from relay.transports.http.handler import redact_echo
 from relay.transports.http.request import prepare
 from tests.domain.vendors.sending import NOW, send
 from tests.domain.vendors.test_signing import HANDLER, INGEST, LATER, Stored
+from tests.support.deliveries import changed
 from tests.support.every_vendor import EVENT_ID, secret_of, vendor_request
 from tests.support.vendor_requests import SignedRequest
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
@@ -26,7 +27,7 @@ from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
 
 def build(stored, *, now=NOW, origin="shop", source=(), **fields):
     vendor = replace(SigningSource("shop", stored.options, stored.secret and Secret(stored.secret)), **dict(source))
-    destination = replace(DESTINATION, **{"url": HANDLER, "headers": (), "vendor": vendor} | fields)
+    destination = changed(DESTINATION, **{"url": HANDLER, "headers": (), "vendor": vendor} | fields)
     claimed = CLAIMED._replace(
         source=origin,
         forwarded=stored.forwarded,

@@ -2,7 +2,6 @@
 
 import hmac
 import time
-from dataclasses import replace
 
 import pytest
 from standardwebhooks import Webhook
@@ -15,6 +14,7 @@ from relay.domain.transformations.script import Script, Transformed
 from relay.transports.http.handler import redact_echo
 from relay.transports.http.request import build, prepare
 from relay.transports.transformed import TransformedDestination
+from tests.support.deliveries import changed
 from tests.transports.samples import BODY, CLAIMED, DESTINATION, ENTROPY
 
 NOW = 1_700_000_000
@@ -26,7 +26,7 @@ ISO = "2023-11-14T22:13:20Z"
 
 def prepared(**options):
     options = {"secret": Secret("new"), "previous_secret": Secret("old"), "signature": SignatureProfile.NONE} | options
-    return prepare(replace(DESTINATION, **options), user_agent="Relay", timeout_seconds=1)
+    return prepare(changed(DESTINATION, **options), user_agent="Relay", timeout_seconds=1)
 
 
 def request(target, now=NOW, **claim):

@@ -2,7 +2,6 @@
 
 import base64
 import hashlib
-from dataclasses import replace
 from datetime import timedelta, timezone
 
 import pytest
@@ -18,6 +17,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.http.request import build, prepare
+from tests.support.deliveries import changed
 from tests.transports.samples import BODY, CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 TRACEPARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -65,7 +65,7 @@ def test_body_is_the_unchanged_payload() -> None:
 def test_only_relay_profile_has_relay_signature_headers() -> None:
     others = [profile for profile in SignatureProfile if profile is not SignatureProfile.RELAY]
     for profile in others:
-        headers = _headers(destination=replace(DESTINATION, signature=profile))
+        headers = _headers(destination=changed(DESTINATION, signature=profile))
         assert not {"Relay-Signature", "Relay-Timestamp"} & set(headers)
         assert headers["Relay-Delivery-Id"] == str(CLAIMED.id)
 
@@ -74,7 +74,7 @@ def test_generated_headers_are_reserved_or_replaceable() -> None:
     forwarded = (("traceparent", TRACEPARENT), ("tracestate", "a=b"), ("ce-id", "1"))
     custom = dict(DESTINATION.headers)
     for profile in SignatureProfile:
-        headers = _headers(CLAIMED._replace(forwarded=forwarded), replace(DESTINATION, signature=profile))
+        headers = _headers(CLAIMED._replace(forwarded=forwarded), changed(DESTINATION, signature=profile))
         taken = {*custom, *signature_collisions(headers, profile)}
         assert [name for name in headers if name not in taken and not is_reserved(name)] == [
             "Content-Type",
@@ -91,31 +91,31 @@ def test_previous_secret_signs_only_when_claim_requests_it() -> None:
 
 def test_claim_from_before_rotation_is_signed_with_both_secrets() -> None:
     """The claim predates the rotation, and the receiver may have only the previous secret."""
-    rotated = replace(DESTINATION, revision=CLAIMED.endpoint_revision + 1)
+    rotated = changed(DESTINATION, revision=CLAIMED.endpoint_revision + 1)
     both = _headers(CLAIMED._replace(sign_with_previous=True))["Relay-Signature"]
     assert _headers(CLAIMED, rotated)["Relay-Signature"] == both
 
 
 def test_missing_previous_secret_falls_back_to_current() -> None:
-    no_previous = replace(DESTINATION, previous_secret=None)
+    no_previous = changed(DESTINATION, previous_secret=None)
     rotating = _headers(CLAIMED._replace(sign_with_previous=True), no_previous)
     assert rotating["Relay-Signature"] == _headers()["Relay-Signature"]
 
 
 def test_secret_must_suit_signature_profile() -> None:
-    invalid = replace(DESTINATION, secret=Secret("sixteen letters!"), signature=SignatureProfile.STANDARD)
+    invalid = changed(DESTINATION, secret=Secret("sixteen letters!"), signature=SignatureProfile.STANDARD)
     with pytest.raises(InvalidSecret):
         prepare(invalid, user_agent="Relay", timeout_seconds=10.0)
 
 
 def test_endpoint_timeout_overrides_default() -> None:
     assert _request().timeout_seconds == 10.0
-    assert _request(destination=replace(DESTINATION, timeout_seconds=2.5)).timeout_seconds == 2.5
+    assert _request(destination=changed(DESTINATION, timeout_seconds=2.5)).timeout_seconds == 2.5
 
 
 def test_endpoint_timeout_extends_read_timeout() -> None:
     assert _request().silence_seconds == 0.0
-    assert _request(destination=replace(DESTINATION, timeout_seconds=20.0)).silence_seconds == 20.0
+    assert _request(destination=changed(DESTINATION, timeout_seconds=20.0)).silence_seconds == 20.0
 
 
 def test_received_at_is_in_utc() -> None:
@@ -139,7 +139,7 @@ def test_invalid_trace_starts_new_one_and_drops_tracestate() -> None:
 
 def test_custom_header_replaces_a_cloudevents_attribute() -> None:
     claimed = CLAIMED._replace(forwarded=(("ce-id", "1"), ("ce-type", "a")))
-    headers = _request(claimed, replace(DESTINATION, headers=(("Ce-Type", "b"),))).headers
+    headers = _request(claimed, changed(DESTINATION, headers=(("Ce-Type", "b"),))).headers
     assert [each for each in headers if each[0].lower().startswith("ce-")] == [("ce-id", "1"), ("Ce-Type", "b")]
 
 
@@ -175,7 +175,7 @@ def test_display_url_masks_query_values() -> None:
 
 
 def test_reprs_contain_no_credentials() -> None:
-    destination = replace(DESTINATION, url="https://example.com/hook?token=s3cret")
+    destination = changed(DESTINATION, url="https://example.com/hook?token=s3cret")
     prepared = prepare(destination, user_agent="Relay", timeout_seconds=10.0)
     displayed = f"{prepared!r} {build(CLAIMED, prepared, timestamp=TIMESTAMP, entropy=ENTROPY)!r}"
     assert not [word for word in ("s3cret", "a.b-c", DESTINATION.secret.expose()) if word in displayed]

@@ -7,7 +7,6 @@ import hashlib
 import hmac
 import time
 from collections.abc import Callable
-from dataclasses import replace
 
 import pytest
 import standardwebhooks
@@ -19,6 +18,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.signing import new_secret
 from relay.transports.http.request import build, prepare
+from tests.support.deliveries import changed
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
 
 Receiver = Callable[[str, dict[str, str], bytes], None]
@@ -72,7 +72,7 @@ each_rotating_receiver = pytest.mark.parametrize(("profile", "verify"), RECEIVER
 
 
 def _destination(profile: SignatureProfile) -> Destination:
-    return replace(DESTINATION, signature=profile, secret=NEW, previous_secret=OLD)
+    return changed(DESTINATION, signature=profile, secret=NEW, previous_secret=OLD)
 
 
 def _sent(profile: SignatureProfile, body: bytes, *, rotating: bool = False, age: int = 0) -> dict[str, str]:

@@ -16,6 +16,7 @@ from relay.transports.interface import Platforms
 from relay.transports.pubsub.driver import parse_topic
 from relay.transports.pubsub.publish import read_publish
 from relay.transports.registry import prepare
+from tests.support.deliveries import changed
 from tests.support.servers.pubsub import KEY_ID, PROJECT, PubSubStub, error, key_file
 from tests.transports.aws.samples import MESSAGE
 from tests.transports.samples import DESTINATION
@@ -35,7 +36,7 @@ class Network:
         stub, self.requests = PubSubStub(), []
         self.respond, self.read = stub.publish, stub.create_topic(TOPIC)
         gcp = CredentialValues(plain or {}, {"service_account_key": Secret(key or key_file())})
-        destination = replace(DESTINATION, transport="pubsub", url=URL, credentials={"gcp": gcp}, **changes)
+        destination = changed(DESTINATION, transport="pubsub", url=URL, credentials={"gcp": gcp}, **changes)
         platforms = Platforms(pubsub_url="http://127.0.0.1")
         self.connector = prepare(destination, user_agent="", timeout_seconds=60, platforms=platforms).connect(self)
 

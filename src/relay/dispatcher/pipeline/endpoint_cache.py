@@ -21,7 +21,7 @@ from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
-from relay.domain.endpoints.config import AckMode, SignatureProfile, TlsOptions
+from relay.domain.endpoints.config import DeliveryOptions, SignatureProfile, TlsOptions
 from relay.domain.endpoints.destination import Destination
 from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.endpoints.source_link import UnmarkedPeriod
@@ -39,7 +39,7 @@ MAX_CACHED_ENDPOINTS = 150_000
 ConnectorFactory = Callable[[Network], Connector[Any]]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class CachedEndpoint:
     """An endpoint's configuration, prepared for building requests."""
 
@@ -47,27 +47,21 @@ class CachedEndpoint:
     tenant: str
     revision: int
     consumer: str
-    ack: AckMode
+    options: DeliveryOptions
     retry: RetryPolicy
     prepared: PreparedDestination
     status_rules: StatusRules = DEFAULT_STATUS_RULES
     # None unless the endpoint uses OAuth2.
     tokens: TokenCache | None = None
     organization: str | None = None
-    # `max_in_flight` if the endpoint has `adaptive_concurrency`.
-    adaptive_limit: int | None = None
-    # The most concurrency that the endpoint keeps while it is failing.
-    failing_limit: int = 1
-    rate_per_second: float = 0.0
     # Creates the connector that makes the endpoint's attempts. None if each attempt is one HTTP request.
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
     public_only: bool = False
     # The full configuration, if the endpoint has or had a script. A retry records that the script is gone.
     scripted: Destination | None = None
-    # These replace `status_rules` and `failing_limit` for a delivery that has the retry policy for vendors' events.
+    # This replaces `status_rules` for a delivery that has the retry policy for vendors' events.
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
-    vendor_failing_limit: int = 1
     # The only source whose events the endpoint receives, if it has one.
     source: str | None = None
     # The period in which only a vendor could use that source's name. An event without a vendor's mark has no other
@@ -172,35 +166,35 @@ class EndpointCache:
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
         tokens = self._token_cache(found)
-        is_svix = found.signature is SignatureProfile.SVIX
+        options = found.options
+        is_svix = options.signature is SignatureProfile.SVIX
         is_webhook = DRIVERS[found.transport].is_webhook
         is_handler = is_webhook and found.test_retry is not None
-        retry_on_for_vendors = vendor_retry_on(found.retry_on, is_webhook=is_webhook)
+        retry_on_for_vendors = vendor_retry_on(options.retry_on, is_webhook=is_webhook)
+        statuses = options.success_statuses
         return CachedEndpoint(
-            endpoint,
-            found.tenant,
-            found.revision,
-            found.name,
-            found.ack,
-            found.retry,
-            prepared,
-            _shared_status_rules(found.retry_on, found.success_statuses, is_svix, retries_blocked=is_handler),
-            tokens,
-            found.organization,
-            found.adaptive_limit,
-            found.failing_limit,
-            found.rate_per_second,
-            _connector_factory(prepared, tokens),
-            found.tls,
-            found.public_only,
-            found if found.had_script else None,
-            _shared_status_rules(retry_on_for_vendors, found.success_statuses, is_svix, retries_blocked=is_webhook),
-            found.vendor_failing_limit,
-            found.source,
-            found.unmarked_period,
-            found.vendor,
-            found.test_retry if is_webhook else None,
-            is_webhook,
+            endpoint_id=endpoint,
+            tenant=found.tenant,
+            revision=found.revision,
+            consumer=found.name,
+            options=options,
+            retry=found.retry,
+            prepared=prepared,
+            status_rules=_shared_status_rules(options.retry_on, statuses, is_svix, retries_blocked=is_handler),
+            tokens=tokens,
+            organization=found.organization,
+            connect=_connector_factory(prepared, tokens),
+            tls=found.tls,
+            public_only=found.public_only,
+            scripted=found if found.had_script else None,
+            vendor_status_rules=_shared_status_rules(
+                retry_on_for_vendors, statuses, is_svix, retries_blocked=is_webhook
+            ),
+            source=found.source,
+            unmarked_period=found.unmarked_period,
+            vendor=found.vendor,
+            test_retry=found.test_retry if is_webhook else None,
+            is_webhook=is_webhook,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

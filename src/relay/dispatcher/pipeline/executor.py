@@ -15,7 +15,12 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDeli
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.pending_outcome import CANCELED
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.domain.delivery.circuit_breaker import FIRST_ATTEMPTS_PER_SECOND, free_attempt_policy, slots_after_failure
+from relay.domain.delivery.circuit_breaker import (
+    FIRST_ATTEMPTS_PER_SECOND,
+    free_attempt_policy,
+    reduced_concurrency,
+    slots_after_failure,
+)
 from relay.domain.delivery.concurrency import may_be_occasional
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
@@ -32,6 +37,7 @@ from relay.domain.delivery.outcome import (
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.endpoints.config import BreakerHolds
 from relay.domain.endpoints.source_link import OTHER_SOURCE, is_from_namesake, may_receive
 from relay.domain.events.size_limit import size_limit
 from relay.domain.events.source_test import TEST_MARK
@@ -154,9 +160,9 @@ class Executor:
         assert delivery.started_at is not None, "received a result for a delivery that was never started"
         # `decide_success` returns None for a failure. A free attempt is a circuit breaker probe that a user asked for,
         # and does not count toward the retry policy.
-        decision = decide_success(result, endpoint.ack, endpoint.status_rules) or decide(
+        decision = decide_success(result, endpoint.options.ack, endpoint.status_rules) or decide(
             result,
-            ack=endpoint.ack,
+            ack=endpoint.options.ack,
             retry=free_attempt_policy(delivery.retry) if claimed.is_free else delivery.retry,
             generation_attempt=claimed.generation_attempt,
             internal_failures=claimed.internal_failures,
@@ -181,11 +187,11 @@ class Executor:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if (feedback := decision.endpoint_feedback) is None or delivery.queue is None:
             return
-        queues, endpoint = self.in_flight.queues, delivery.endpoint
+        queues, options = self.in_flight.queues, delivery.endpoint.options
         seconds = now - delivery.claimed_at
         is_complete = result.error_class is None
         has_full_response = feedback.responded and is_complete
-        if endpoint.adaptive_limit and (feedback.hold_seconds or not has_full_response):
+        if options.adaptive_concurrency and (feedback.hold_seconds or not has_full_response):
             # With `adaptive_concurrency`, an occasional error leaves the limit as it is.
             is_tolerable = not feedback.responded and may_be_occasional(decision.reason, result.status_code)
             if is_tolerable and queues.tolerate_error(delivery.queue, now):
@@ -193,14 +199,15 @@ class Executor:
             queues.note_trouble(delivery.queue, now)
         if feedback.hold_seconds:  # Sending to the endpoint is suspended for that long.
             queues.on_throttle(delivery.queue, now)
-        elif has_full_response and endpoint.adaptive_limit:
-            queues.on_timed_response(delivery.queue, now, seconds=seconds, max_in_flight=endpoint.adaptive_limit)
+        elif has_full_response and options.adaptive_concurrency:
+            queues.on_timed_response(delivery.queue, now, seconds=seconds, max_in_flight=options.max_in_flight)
         elif feedback.responded:
             queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
             # A failing endpoint keeps enough slots for `pace` first attempts per second, up to `limit`.
-            pace = endpoint.rate_per_second if delivery.claimed.is_breaker_open else FIRST_ATTEMPTS_PER_SECOND
-            limit = endpoint.vendor_failing_limit if delivery.has_vendor_retries else endpoint.failing_limit
+            pace = options.rate_per_second if delivery.claimed.is_breaker_open else FIRST_ATTEMPTS_PER_SECOND
+            holds_new_events = options.breaker_holds is BreakerHolds.ALL and not delivery.has_vendor_retries
+            limit = 1 if holds_new_events else reduced_concurrency(options.max_in_flight)
             queues.on_failure(delivery.queue, now, at_least=slots_after_failure(result, limit, pace))
         if feedback.disable or feedback.hold_seconds:
             queues.pause(delivery.claimed.endpoint_id)

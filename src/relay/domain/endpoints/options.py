@@ -1,7 +1,7 @@
 """The declaration of a scalar endpoint option.
 
-To add an option, declare it on `EndpointConfig`, add a column with the same name in a migration, and list the column in
-the statements `insert_endpoint` and `update_endpoint`.
+To add an option, declare it on `DeliveryOptions`, add a column with the same name in a migration, and list the column
+in the statements `insert_endpoint` and `update_endpoint`.
 """
 
 from __future__ import annotations

@@ -34,7 +34,7 @@ _FORBIDDEN_IN_HEADER = re.compile(r"[\t\r\n{}]")
 
 
 def has_format(endpoint: EndpointConfig | Destination) -> bool:
-    return (endpoint.hmac, endpoint.event_id_header, endpoint.event_type_header) != (None, None, None)
+    return (endpoint.hmac, endpoint.options.event_id_header, endpoint.options.event_type_header) != (None, None, None)
 
 
 def is_same_format(old: Mapping[str, Any] | None, new: Mapping[str, Any] | None) -> bool:
@@ -151,16 +151,17 @@ def _check_header_conflicts(config: EndpointConfig) -> None:
 def _header_names_by_field(endpoint: EndpointConfig | Destination) -> dict[str, str]:
     """Return the name of each header that the format sets, by its field."""
     names = {f"hmac.{field}": (endpoint.hmac or {}).get(field) for field in ("header", "timestamp_header")}
-    names |= {"event_id_header": endpoint.event_id_header, "event_type_header": endpoint.event_type_header}
+    names["event_id_header"] = endpoint.options.event_id_header
+    names["event_type_header"] = endpoint.options.event_type_header
     return {field: name for field, name in names.items() if name is not None}
 
 
 def signature_headers(endpoint: EndpointConfig | Destination) -> frozenset[str]:
     """Return the headers of both the profile's and the format's signature."""
     if endpoint.hmac is None:
-        return SIGNATURE_HEADERS[endpoint.signature]
+        return SIGNATURE_HEADERS[endpoint.options.signature]
     own = {name.lower() for field, name in _header_names_by_field(endpoint).items() if field.startswith("hmac.")}
-    return SIGNATURE_HEADERS[endpoint.signature] | own
+    return SIGNATURE_HEADERS[endpoint.options.signature] | own
 
 
 def headers_from_script(endpoint: EndpointConfig | Destination) -> frozenset[str]:
@@ -169,4 +170,4 @@ def headers_from_script(endpoint: EndpointConfig | Destination) -> frozenset[str
         return frozenset()
     configured = map(str.lower, (*dict(endpoint.headers), *_header_names_by_field(endpoint).values()))
     signed = frozenset(parse_format(endpoint.hmac).signed_headers)
-    return signed.difference(ALWAYS_SENT, SIGNATURE_HEADERS[endpoint.signature], configured)
+    return signed.difference(ALWAYS_SENT, SIGNATURE_HEADERS[endpoint.options.signature], configured)

@@ -61,7 +61,7 @@ async def reconstruct_requests(
         if not _was_sent(attempt):
             return None
         builder = prepared
-        method = str(destination.method)
+        method = str(destination.options.method)
         url = attempt.display_url or prepared.display_url
         run = run_of(delivery, attempt)
         if run:  # A script transformed this attempt's request.

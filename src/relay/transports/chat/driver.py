@@ -244,8 +244,8 @@ class ChatDriver(TransportDriver):
             display_url=self._request_url(platforms, chat, MASK),
             redactor=redactor,
             headers=(("Content-Type", "application/json"), ("User-Agent", self.user_agent(user_agent))),
-            timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
-            silence_seconds=destination.timeout_seconds or 0.0,
+            timeout_seconds=destination.options.timeout_seconds or timeout_seconds,
+            silence_seconds=destination.options.timeout_seconds or 0.0,
         )
 
     def _request_url(self, platforms: Platforms, chat: Chat, token: str) -> str:

@@ -40,10 +40,10 @@ class OwnFormat:
         hmac, scheme = destination.hmac or {}, None
         secrets = tuple(filter(None, (destination.secret, destination.previous_secret)))
         if hmac:
-            check_imported_secret(destination.signature, hmac, destination.secret.expose())
+            check_imported_secret(destination.options.signature, hmac, destination.secret.expose())
             scheme = parse_format(hmac)
             secrets = tuple(secret for secret in secrets if scheme.can_sign(secret.expose()))
-        return cls(destination.event_id_header, destination.event_type_header, hmac, scheme, secrets)
+        return cls(destination.options.event_id_header, destination.options.event_type_header, hmac, scheme, secrets)
 
     def apply(
         self, request: OutboundRequest, claimed: ClaimedDelivery, custom: Headers, timestamp: int, *, is_rotating: bool

@@ -78,7 +78,7 @@ def rotation_for_change(
 
 def _why_cannot_sign(current: Destination, new: EndpointConfig, secret: Secret) -> str | None:
     """Return the reason that a stored secret cannot sign after the change, if any."""
-    if signing.is_private_key(current.signature, secret.expose()):
+    if signing.is_private_key(current.options.signature, secret.expose()):
         return "hmac needs a shared secret instead of an Ed25519 key"
     try:
         if new.hmac:
@@ -97,21 +97,21 @@ def _rotation_for_profile(
 
     Raise `ProblemError` if they do not fit. An HMAC secret is never generated here, because a change cannot return one.
     """
-    if profile is current.signature:
+    if profile is current.options.signature:
         return None
-    was_ed25519 = signing.is_private_key(current.signature, current.secret.expose())
+    was_ed25519 = signing.is_private_key(current.options.signature, current.secret.expose())
     if supplied is None and profile is SignatureProfile.ED25519 and not was_ed25519:
         supplied = generate_secret(ctx, ed25519=True)
     if supplied is not None and signing.is_private_key(profile, supplied.expose()) != was_ed25519:
         # The endpoint moves between an HMAC secret and an Ed25519 key. Only the standard profiles can send both
         # signatures at once, which an overlap needs.
-        can_overlap = {current.signature, profile} <= signing.STANDARD_PROFILES
+        can_overlap = {current.options.signature, profile} <= signing.STANDARD_PROFILES
         return SecretRotation(ctx.new_id(), supplied, ctx.deps.secret_overlap_seconds if can_overlap else 0.0)
     if was_ed25519 and profile not in signing.ED25519_PROFILES:
         detail = f"The signature profile {profile} needs an HMAC secret. Rotate to a whsec_ secret of your own first."
         raise invalid_field("signature", detail)
     secrets = filter(None, (current.secret, current.previous_secret))
-    if not all(signing.can_keep_secret(current.signature, profile, secret) for secret in secrets):
+    if not all(signing.can_keep_secret(current.options.signature, profile, secret) for secret in secrets):
         detail = (
             f"The current or previous secret has the wrong format for the signature profile {profile}. Rotate the "
             "secret first: generated secrets work with every profile."
