@@ -61,7 +61,8 @@ def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None
                 self.headers.get("idempotency-key"),
                 self.headers.get("relay-tenant"),
             )
-            if call.path == PROBE_PATH and not api.calls:  # A command reads the version before its first write.
+            follows_deletion = bool(api.calls) and api.calls[-1].method == "DELETE"
+            if call.path == PROBE_PATH and not follows_deletion:  # A command reads the version before its first write.
                 response = 404, {"code": "not_found"}
             else:
                 api.calls.append(call)

@@ -24,6 +24,9 @@ def test_only_authenticated_responses_name_the_version(installation):
         response = httpx.request(method, gateway.url + path, headers=headers, json=[], trust_env=False, timeout=60)
         return response.headers.get("relay-version")
 
+    unknown_tenant = {"authorization": f"Bearer {key}", "relay-tenant": "acct_unknown"}
+    rejected = httpx.get(f"{gateway.url}/v1/keys", headers=unknown_tenant, trust_env=False, timeout=60)
+    assert (rejected.is_error, rejected.headers["relay-version"]) == (True, __version__)
     for request_line in REQUEST_LINES:
         assert version_in_response(request_line, key) == __version__, request_line
         assert version_in_response(request_line, "wrong") is None, request_line

@@ -58,9 +58,12 @@ def parse_problem(response: httpx.Response) -> Problem | None:
 
 
 def is_authenticated_error(response: httpx.Response) -> bool:
-    """Return whether this is an error that every release returns only after it has accepted the credential."""
+    """Return whether this is an error that Relay returned after it had accepted the credential."""
     problem = parse_problem(response) if response.is_error else None
-    return problem is not None and problem["code"] in ("not_found", "scope_missing")
+    if problem is None:
+        return False
+    # A release that names no version returns these two codes only for a valid credential.
+    return "relay-version" in response.headers or problem["code"] in ("not_found", "scope_missing")
 
 
 def json_object(response: httpx.Response) -> dict[str, Any] | None:

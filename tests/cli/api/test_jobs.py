@@ -16,7 +16,9 @@ def watch(respond, **options):
     """Return the job's last state and the lines on stderr."""
     err, transport = io.StringIO(), httpx.MockTransport(lambda _: httpx.Response(200, json=respond()))
     with httpx.Client(base_url="http://127.0.0.1", transport=transport) as http:
-        job = watch_job(ApiClient(http), Streams(io.StringIO(), err), "/job", RUNNING, "Working", **options)
+        job = watch_job(
+            ApiClient(http, any_version=True), Streams(io.StringIO(), err), "/job", RUNNING, "Working", **options
+        )
     return job, err.getvalue().splitlines()
 
 

@@ -27,7 +27,7 @@ def poll(*responses: httpx.Response, totals=None) -> list[SignalsView]:
         return httpx.Response(200, json=totals) if request.url.query else next(remaining)
 
     with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(respond)) as http:
-        return list(islice(follow_signals(ApiClient(http)), len(responses)))
+        return list(islice(follow_signals(ApiClient(http, any_version=True)), len(responses)))
 
 
 def lines(body: object, totals=None) -> list[str]:

@@ -57,7 +57,9 @@ def window_of():
 
 def outcomes(respond, *bodies):
     with httpx.Client(base_url="http://127.0.0.1", transport=httpx.MockTransport(respond)) as http:
-        return [type(each) for each in publish(ApiClient(http), [Item(body, None) for body in bodies])]
+        return [
+            type(each) for each in publish(ApiClient(http, any_version=True), [Item(body, None) for body in bodies])
+        ]
 
 
 @pytest.mark.parametrize("event_type", [None, "a"])
@@ -212,7 +214,9 @@ async def test_without_a_disk_a_message_larger_than_the_buffers_memory_is_forwar
     source, progress = SimpleNamespace(url=TOPIC, open_reader=open_reader), Progress(Streams(*[io.StringIO()] * 2), "")
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
     with httpx.Client(base_url="http://127.0.0.1", transport=httpx.MockTransport(respond)) as http:
-        forwarder = Forwarder(source, None, ApiClient(http), MessageFormat("a"), progress, capacity=Capacity.of(MIB))
+        forwarder = Forwarder(
+            source, None, ApiClient(http, any_version=True), MessageFormat("a"), progress, capacity=Capacity.of(MIB)
+        )
         resource.setrlimit(resource.RLIMIT_FSIZE, (0, limits[1]))
         try:
             await forwarder.run(stop)
@@ -242,7 +246,7 @@ def test_a_description_names_the_item_but_not_its_payload():
 def test_a_repeated_v1_is_blamed_on_relay_url(path):
     transport = httpx.MockTransport(lambda _: httpx.Response(403, json={"code": "scope_missing"}))
     with httpx.Client(base_url=f"http://127.0.0.1{path}", transport=transport) as http:
-        assert ("RELAY_URL" in str(check_relay(ApiClient(http)))) == bool(path)
+        assert ("RELAY_URL" in str(check_relay(ApiClient(http, any_version=True)))) == bool(path)
 
 
 @pytest.mark.parametrize(

@@ -155,7 +155,9 @@ def forward_queue(network, _):
         queue = SimpleNamespace(url="queue", open_reader=connect, open_writer=connect)
         progress = Progress(Streams(io.StringIO(), io.StringIO()), "queue")
         capacity = Capacity.of(64 * MIB)
-        await forwarder.Forwarder(queue, queue, ApiClient(http), MessageFormat(), progress, capacity=capacity).run(stop)
+        await forwarder.Forwarder(
+            queue, queue, ApiClient(http, any_version=True), MessageFormat(), progress, capacity=capacity
+        ).run(stop)
 
     with network.client() as http:
         for _ in range(MAX_RUNS):

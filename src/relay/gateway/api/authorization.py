@@ -27,12 +27,15 @@ from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.middleware import ErrorMiddleware
 from relay.web.outages import outage_problem
-from relay.web.problems import ProblemError
+from relay.web.problems import ErrorCode, ProblemError
 from relay.web.unknown_headers import check_header_names
 
 _EVENT_OPTIONS = (b"channels", b"deliver-at", b"event-type", b"hops", b"ordering-key", b"schema", b"subject")
 _KNOWN_HEADERS = HEADERS | {b"relay-" + option for option in _EVENT_OPTIONS}
 """An HTTP session may send its event headers with every call."""
+
+_TENANT_ERRORS = (ErrorCode.NOT_FOUND, ErrorCode.SCOPE_MISSING)
+"""The errors for a valid credential that cannot act in the selected tenant."""
 
 
 class RoutePermissions:
@@ -93,6 +96,8 @@ class AuthMiddleware:
         try:
             authenticated = await self._authorize(scope, required)
         except ProblemError as rejection:
+            if rejection.problem.code in _TENANT_ERRORS:
+                mark_authenticated(scope)
             counted_as = rejection.problem.kind.counted_as
             if isinstance(counted_as, RejectReason):
                 self._deps.emit(RequestRefused(counted_as))

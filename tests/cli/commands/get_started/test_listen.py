@@ -14,6 +14,7 @@ from uuid import uuid4
 import httpx
 import pytest
 
+from relay import __version__
 from relay.api_client import ApiClient
 from relay.cli.api.forwarding import MAX_BODY_BYTES, receipts_since
 from relay.command_errors import CommandFailed
@@ -158,7 +159,8 @@ def test_since_continues_after_an_outage(shell, send, handler, tmp_path):
         peer.read_request()
         if replies and (reply := replies.pop(0)):
             body = json.dumps(reply).encode()
-            peer.send(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: application/json\r\n\r\n" + body)
+            headers = f"Connection: close\r\nContent-Type: application/json\r\nRelay-Version: {__version__}"
+            peer.send(f"HTTP/1.1 200 OK\r\n{headers}\r\n\r\n".encode() + body)
         peer.socket.close()
 
     with ScriptedServer(unreliable_relay) as server:
