@@ -46,6 +46,7 @@ class ErrorCode(StrEnum):
     METHOD_NOT_ALLOWED = "method_not_allowed"
     BODY_TIMEOUT = "body_timeout"
     IDEMPOTENCY_KEY_REUSED = "idempotency_key_reused"
+    OUTCOME_UNKNOWN = "outcome_unknown"
     NOT_REDRIVABLE = "not_redrivable"
     NOT_WAITING = "not_waiting"
     SCHEMA_EXISTS = "schema_exists"
@@ -156,6 +157,12 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         "This `Idempotency-Key` was already used with a different event type, path, body or channels. "
         "Nothing was stored.",
         _R.IDEMPOTENCY,
+    ),
+    ErrorCode.OUTCOME_UNKNOWN: ErrorKind(
+        409,
+        "Outcome unknown",
+        "An earlier request with this `Idempotency-Key` was interrupted, and may have taken effect. If it did not, use "
+        "a new key.",
     ),
     ErrorCode.NOT_REDRIVABLE: ErrorKind(
         409,
@@ -367,6 +374,10 @@ class ProblemError(Exception):
     def __init__(self, problem: Problem) -> None:
         super().__init__(f"{problem.code}: {problem.detail}")
         self.problem = problem
+
+
+class WriteRefused(ProblemError):
+    """An outage that kept a change from being made. After other outages, the change may be in effect."""
 
 
 def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:

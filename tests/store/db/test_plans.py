@@ -57,6 +57,7 @@ UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "save_ve
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
     "add_commits", "add_acks", "aggregate_dead_letters", "save_oldest_open", "save_commit_day",
     "insert_routed_deliveries", "count_portal_request", "append_one_event", "insert_vendor_source", "use_daily_quota",
+    "reserve_response_key",
 }  # fmt: skip
 CALLS = {"append_events", "record_attempts", "void_events", "ack_deliveries", "ensure_partitions"} | {
     "expire_dead_letters", "advance_pruning", "group_dead_letters", "group_unrouted",

@@ -6,6 +6,7 @@ from fastapi import Request, Response
 
 from relay.extras.portal.services import sessions
 from relay.extras.portal.services.models import PortalSessionCreated, PortalSessionNew
+from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router, TenantInPath
 from relay.web.problems import ErrorCode
 from relay.web.public_url import base_url
@@ -23,6 +24,7 @@ _DEFAULT_SESSION = PortalSessionNew.model_construct()
     *BODY_ERRORS,
     ErrorCode.INVALID,
     status=201,
+    route_class=IdempotentRoute,
 )
 async def create_portal_session(
     client: ApiClient,

@@ -23,6 +23,8 @@ from relay.web.json_bodies import decode_json, json_content_type_error
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, reject
 
+Handler = Callable[[Request], Coroutine[Any, Any, Response]]
+
 
 class JsonRequest(Request):
     """A request whose body has already been read and decoded."""
@@ -52,17 +54,22 @@ class JsonRoute(APIRoute):
     NO_BODY: ClassVar[str] = "The request has no body. Send JSON."
     # The body's size limit, if it differs from the application's.
     MAX_BODY_BYTES: ClassVar[int | None] = None
+    # The errors that the class adds to each of its operations in the OpenAPI document.
+    ERRORS: ClassVar[tuple[ErrorCode, ...]] = ()
 
-    def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:
+    def get_route_handler(self) -> Handler:
         handle = super().get_route_handler()
-        if (body := body_parameter(self.endpoint)) is None:
-            return handle
-        is_required = body.default is body.empty
+        body = body_parameter(self.endpoint)
 
         async def read_and_handle(request: Request) -> Response:
-            return await handle(await self._read(request, is_required=is_required))
+            if body is None:
+                return await self._run(handle, JsonRequest(request))
+            return await self._run(handle, await self._read(request, is_required=body.default is body.empty))
 
         return read_and_handle
+
+    async def _run(self, handle: Handler, request: JsonRequest) -> Response:
+        return await handle(request)
 
     def _decode(self, body: bytes) -> object:
         return decode_rounded(body)
@@ -108,7 +115,7 @@ class FilterRoute(JsonRoute):
     NO_OBJECT = ErrorCode.BAD_FILTER
     NO_BODY = "The request has no body. Send a JSON object with a filter, or {} to select everything."
 
-    def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:
+    def get_route_handler(self) -> Handler:
         handle = super().get_route_handler()
 
         async def handle_filter(request: Request) -> Response:

@@ -3,7 +3,7 @@
 -- The dead-letter queue has no table. It consists of the `dead` deliveries that are not discarded, and the receipts
 -- that have an `unrouted_at`.
 
--- The idempotency keys of re-drives, discards and Svix API calls, kept up to 24 hours.
+-- The idempotency keys of every API call except publishing, kept up to 24 hours.
 create table request_keys (
     tenant text not null,
     key text not null,
@@ -11,6 +11,7 @@ create table request_keys (
     status smallint,  -- The stored response's status and body. They are null until the request has finished.
     answer bytea,
     expires_at timestamptz not null,
+    running_until timestamptz,  -- A request that has no response by then was interrupted. See auth/responses.py.
     primary key (tenant, key)
 );
 alter table request_keys alter answer set statistics 0;  -- An erasure cannot reach the samples in `pg_stats`.

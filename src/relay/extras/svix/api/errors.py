@@ -64,6 +64,8 @@ def translate(problem: Problem) -> SvixError:
     status = problem.kind.status
     if problem.code is ErrorCode.UPGRADE_IN_PROGRESS:  # Svix's `conflict` would mean that the resource exists.
         return error(status, problem.detail, problem.code)
+    if problem.code is ErrorCode.OUTCOME_UNKNOWN:  # Programs take a 409 to mean that the first request succeeded.
+        return error(500, problem.detail, problem.code)
     if status != 422:
         return error(status, problem.detail, _CODES.get(status, problem.code), problem.to_response().headers)
     fields = problem.extra.get("errors")

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from fastapi import Query, Response
 
+from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, ErasureId, ReceiptId, Router
 from relay.services import erasure
 from relay.services.erasure import ErasureNew, ErasureQuery, ErasureShown
@@ -49,6 +50,7 @@ async def erase_payload_if_closed(client: ApiClient, receipt_id: ReceiptId) -> R
     ErrorCode.INVALID,
     ErrorCode.NOT_FOUND,
     status=202,
+    route_class=IdempotentRoute,
 )
 async def create_erasure(client: ApiClient, params: Annotated[ErasureQuery, Query()], body: ErasureNew) -> ErasureShown:
     """Erase the payloads of a subject's events. This covers every event that the tenant accepted before the request.

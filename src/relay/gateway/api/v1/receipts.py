@@ -9,7 +9,7 @@ from fastapi import Depends, Header, Query, Request, Response
 from pydantic import BaseModel
 
 from relay.domain import ids
-from relay.gateway.api.json_route import FilterRoute, JsonRequest
+from relay.gateway.api.json_route import FilterRoute
 from relay.gateway.api.openapi.problems import IDEMPOTENCY_KEY, REPLAY, Responses
 from relay.gateway.api.routing import (
     BODY_ERRORS,
@@ -208,8 +208,7 @@ async def _idempotency_key(
     lines = request.headers.getlist("idempotency-key")
     if not lines:
         return None
-    # An operation that takes no request body never reads one.
-    body = await request.body() if isinstance(request, JsonRequest) else b""
+    body = await request.body()  # It is empty if the operation takes no body.
     return redrive.request_key(", ".join(lines), request.method.encode(), request.url.path.encode(), body)
 
 

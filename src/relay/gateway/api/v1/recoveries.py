@@ -6,6 +6,7 @@ from typing import Annotated
 
 from fastapi import Query, Response
 
+from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, RecoveryId, Router
 from relay.services.recoveries import service
 from relay.services.recoveries.models import RecoveryNew, RecoveryQuery, RecoveryShown
@@ -24,6 +25,7 @@ router = Router("recoveries")
     ErrorCode.LIMIT_REACHED,
     ErrorCode.UPGRADE_IN_PROGRESS,
     status=202,
+    route_class=IdempotentRoute,
 )
 async def create_recovery(
     client: ApiClient, params: Annotated[RecoveryQuery, Query()], body: RecoveryNew, response: Response

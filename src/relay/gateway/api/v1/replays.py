@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from fastapi import Response
 
+from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, PageParams, ReplayId, Router
 from relay.services.replays import service
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
@@ -21,6 +22,7 @@ router = Router("replays")
     ErrorCode.INVALID,
     ErrorCode.LIMIT_REACHED,
     status=202,
+    route_class=IdempotentRoute,
 )
 async def create_replay(client: ApiClient, endpoint_id: EndpointId, body: ReplayNew, response: Response) -> ReplayShown:
     """Resend past events to one endpoint. This starts a background job, a `replay`, and live events go first."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router, SourceId
 from relay.services.sources import source_tests
 from relay.services.sources.source_tests import SourceTest, SourceTested
@@ -23,6 +24,7 @@ _DEFAULT_TEST = SourceTest.model_construct()
     ErrorCode.OVERLOADED,
     ErrorCode.DRAINING,
     status=202,
+    route_class=IdempotentRoute,
 )
 async def send_source_test(client: ApiClient, source_id: SourceId, body: SourceTest = _DEFAULT_TEST) -> SourceTested:
     """Send a test event through a vendor source.

@@ -28,6 +28,7 @@ language sql immutable as $$
         ('event_buckets',      'tenant',        '{refilled_at}', null),
         ('urgent_events',      'tenant',        '{since}', null),
         ('portal_usage',       'tenant, quota', '{since}', null),
+        ('request_keys',       'tenant, key',   '{running_until}', null),
         ('heartbeats',         'process',       '{reported_at}', null),
         ('disabled_periods',   'endpoint_id, disabled_at', '{disabled_at, enabled_at, count_at}', null),
         ('channel_checks',     'tenant',        '{checked_at}', jsonb_build_object(
