@@ -2,6 +2,7 @@
 
 import inspect
 import json
+import re
 import time
 from contextlib import asynccontextmanager
 
@@ -9,11 +10,12 @@ import httpx
 import pytest
 
 from relay_client import APIConnectionError, APIError, AsyncRelay, ConflictError, RateLimitError, Relay, ServerError
-from tests.gateway.api.openapi_document import operations
+from tests.gateway.api.openapi_document import operations, posts_by_key_support
 from tests.support.installation import NO_CA_CONTEXT
 from tests.support.servers.scripted_server import ScriptedServer
 
 ACCEPTED = (202, operations()["post_event"]["responses"]["202"]["content"]["application/json"]["example"])
+ENDPOINT = operations()["create_endpoint"]["responses"]["201"]["content"]["application/json"]["example"]
 RESET = None
 
 
@@ -87,9 +89,38 @@ async def test_a_final_error_is_typed_and_has_the_key(scripted, response, max_re
 
 
 async def test_a_post_without_a_key_is_not_repeated(scripted):
-    async with scripted((503, {}), (201, {})) as (relay, _):
+    async with scripted((503, {}), (200, {})) as (relay, requests):
         with pytest.raises(ServerError):
-            await done(relay.request("POST", "/v1/endpoints", json={}))
+            await done(relay.request("POST", "/v1/config/apply", json={}))
+    assert len(requests) == 1
+
+
+async def test_a_creation_is_repeated_with_one_key(scripted):
+    probe = (404, {}, b"Relay-Version: 0.13.0")
+    async with scripted(RESET, RESET, probe, (503, {}), (201, ENDPOINT)) as (relay, requests):
+        assert await done(relay.endpoints.create(url="https://example.com")) == ENDPOINT
+
+    first, *repeats = [request for request in requests if request.line.startswith("POST")]
+    assert repeats == [first, first]
+    assert len(first.values("Idempotency-Key")) == 1
+
+
+async def test_a_creation_is_not_repeated_on_a_server_that_ignores_the_key(scripted):
+    async with scripted(RESET, (404, {})) as (relay, requests):
+        with pytest.raises(APIConnectionError):
+            await done(relay.endpoints.create(url="https://example.com"))
+    assert [request.line.split()[0] for request in requests] == ["POST", "GET"]
+
+
+async def test_exactly_the_posts_that_honor_a_key_get_one(scripted):
+    posts = posts_by_key_support()
+    async with scripted(*[(400, {})] * len(posts)) as (relay, requests):
+        for path in posts:
+            with pytest.raises(APIError):
+                await done(relay.request("POST", re.sub(r"\{\w+\}", "x", path)))
+
+    has_key = [bool(request.values("Idempotency-Key")) for request in requests]
+    assert dict(zip(posts, has_key, strict=True)) == posts
 
 
 async def test_bad_arguments_send_nothing(scripted):

@@ -23,6 +23,13 @@ const EVENT_OPTIONS = [
 ];
 const CONSUME_OPTIONS = [...CALL_OPTIONS, "max", "waitSeconds", "visibilitySeconds", "maxHandlerSeconds", "onError"];
 
+/** The paths on which a POST honors `Idempotency-Key`, except for publishing. */
+const KEYED_PATH = new RegExp(
+  "^/v1/(endpoints|erasures|keys|recoveries|sources|tenants|notices/(recipients|test)|dead-letters/(discard|redrive)" +
+    "|endpoints/[^/]+/(replays|rotate-secret|test)|sources/[^/]+/(rotate|test)|tenants/[^/]+/portal-sessions" +
+    "|receipts/[^/]+/redrive|deliveries/[^/]+/(cancel|redrive|send-now))$",
+);
+
 /** A client for one Relay installation. */
 export class Relay {
   declare readonly customers: Customers;
@@ -147,9 +154,11 @@ export class Relay {
   #call(method: Method, route: string, options: UntypedOptions): Promise<unknown> {
     checkOptions(options, REQUEST_OPTIONS);
     const { path, query, body, tenant, signal } = options;
+    const isKeyed = method === "POST" && KEYED_PATH.test(route);
     return this.#transport.call({
       method,
       target: toTarget(route, path, query),
+      headers: isKeyed ? { "Idempotency-Key": crypto.randomUUID() } : undefined,
       body: body === undefined ? undefined : utf8(toJson(body, "body", this.#encoder)),
       repeatable: method === "GET" || method === "PUT",
       tenant,

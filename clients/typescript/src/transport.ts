@@ -13,7 +13,7 @@ export interface Call extends Nullable<CallOptions> {
   target: string;
   headers?: Record<string, string | null | undefined>;
   body?: Bytes;
-  /** Whether the request is safe to send again after it may have taken effect. */
+  /** Whether the request is safe to send again after it may have taken effect, whatever the server's version. */
   repeatable: boolean;
   /** A field that a successful response must have. */
   field?: Field;
@@ -43,19 +43,41 @@ export class Transport {
       headers.delete("Relay-Tenant");
       call = { ...call, target: `${call.target}${call.target.includes("?") ? "&" : "?"}tenant=*` };
     }
+    const maxRetries = this.#options.maxRetries ?? 8;
+    let repeatable = call.repeatable;
     for (let failures = 0; ; failures++) {
       try {
         return await this.#attempt(call, headers);
       } catch (error) {
         if (!(error instanceof RelayError) || !error.retryable) throw error;
         const hadNoEffect = error instanceof APIError && error.status === 429;
-        const backoff = 0.25 * 2 ** Math.min(failures, 5) * (0.5 + Math.random() / 2);
-        const delay = Math.max(error.retryAfter ?? 0, backoff);
-        const mayRetry = (call.repeatable || hadNoEffect) && failures < (this.#options.maxRetries ?? 8);
-        if (!mayRetry || delay > MAX_RETRY_AFTER_SECONDS) throw error;
+        const delay = Math.max(error.retryAfter ?? 0, backoff(failures));
+        if (failures >= maxRetries || delay > MAX_RETRY_AFTER_SECONDS) throw error;
+        if (!repeatable && !hadNoEffect) {
+          repeatable = headers.has("Idempotency-Key") && (await this.#honorsKeys(call, headers, maxRetries));
+          if (!repeatable) throw error;
+        }
         await sleep(Math.ceil(delay * 1000), call.signal);
       }
     }
+  }
+
+  /**
+   * Wait for the server to respond, and return whether it honors the key of a POST that creates something.
+   *
+   * A server that sends no `Relay-Version` would run the request again. Remove in 0.14.0.
+   */
+  async #honorsKeys({ signal }: Call, headers: Headers, attempts: number): Promise<boolean> {
+    for (let failures = 0; failures < attempts; failures++) {
+      if (failures) await sleep(Math.ceil(backoff(failures) * 1000), signal);
+      try {
+        const { response } = await this.#send({ method: "GET", target: PROBE_PATH, signal, repeatable: false }, headers);
+        if (response.status < 500) return response.headers.has("Relay-Version");
+      } catch (error) {
+        if (!(error instanceof APIConnectionError)) throw error;
+      }
+    }
+    return false;
   }
 
   #headers(call: Call): Headers {
@@ -113,6 +135,11 @@ export class Transport {
     }
     return { response, bytes, body: decode(bytes) };
   }
+}
+
+/** Return a delay with jitter that doubles with each failure, up to 8 seconds. */
+function backoff(failures: number): number {
+  return 0.25 * 2 ** Math.min(failures, 5) * (0.5 + Math.random() / 2);
 }
 
 /**

@@ -36,3 +36,13 @@ def media_types() -> Iterator[tuple[str, str, dict[str, Any]]]:
 def response_example(name: str) -> Any:
     """Return the documented example of an operation's 200 response."""
     return operations()[name]["responses"]["200"]["content"]["application/json"]["example"]
+
+
+def posts_by_key_support() -> dict[str, bool]:
+    """Return whether each POST under `/v1` takes an `Idempotency-Key`, by its path. Publishing is left out."""
+    supported = {}
+    for operation in operations().values():
+        path = operation["path"]
+        if operation["method"] == "POST" and path.startswith("/v1/") and path != "/v1/events":
+            supported[path] = any(parameter["name"] == "Idempotency-Key" for parameter in operation["parameters"])
+    return supported

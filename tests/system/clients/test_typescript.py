@@ -16,6 +16,7 @@ import pytest
 
 from scripts import generate_typescript
 from tests.clients.signed import PROFILES, cases, ed25519_cases, options_for, unnamed_github_cases
+from tests.gateway.api.openapi_document import posts_by_key_support
 from tests.support.doc_blocks import block
 from tests.support.installation import api, free_port
 from tests.support.releases import PREVIOUS, ROOT, ReleasedCode
@@ -95,6 +96,10 @@ def test_guide_and_released_calls(project, running):
 @pytest.mark.parametrize("program", ["values.mjs", "resources.mjs", "pull.mjs"])
 def test_program(project, organization, program):
     run(project, node(), program, **organization)
+
+
+def test_idempotency_keys(project, organization):
+    run(project, node(), "keys.mjs", POSTS=json.dumps(posts_by_key_support()), **organization)
 
 
 def test_foreign_responses(project, organization):

@@ -1,0 +1,37 @@
+// A POST that creates something is retried under one key. POSTS maps each route to whether it honors a key.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { APIConnectionError, APIError, Relay } from "relay-webhooks-client";
+
+const relay = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.RELAY_TENANT });
+const realFetch = globalThis.fetch;
+
+test("exactly the POSTs that honor a key get one", async (t) => {
+  const fetch = t.mock.method(globalThis, "fetch", async () => Response.json({}, { status: 400 }));
+  for (const [route, honorsKey] of Object.entries(JSON.parse(process.env.POSTS))) {
+    await assert.rejects(relay.request("POST", route, { path: { id: "x", type: "x", version: "x", token: "x" } }), APIError);
+    const [request] = fetch.mock.calls.at(-1).arguments;
+    assert.equal(request.headers.has("Idempotency-Key"), honorsKey, route);
+  }
+});
+
+test("a creation whose response is lost happens once", async (t) => {
+  const fetch = t.mock.method(globalThis, "fetch", realFetch);
+  fetch.mock.mockImplementationOnce(async (request) => {
+    await realFetch(request);
+    throw new TypeError("The connection was reset.");
+  });
+  const created = await relay.endpoints.create({ transport: "pull" });
+  const { data } = await relay.request("GET", "/v1/endpoints");
+  assert.deepEqual(data.map(({ id }) => id), [created.id]);
+});
+
+test("a creation is not repeated on a server that ignores the key", async (t) => {
+  const fetch = t.mock.method(globalThis, "fetch", async () => Response.json({}, { status: 404 }));
+  fetch.mock.mockImplementationOnce(async () => {
+    throw new TypeError("The connection was reset.");
+  });
+  await assert.rejects(relay.endpoints.create({ transport: "pull" }), APIConnectionError);
+  assert.deepEqual(fetch.mock.calls.map((call) => call.arguments[0].method), ["POST", "GET"]);
+});
