@@ -10,6 +10,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.groups import Group
 from relay.cli.input.durations import Seconds, WholeSeconds
 from relay.cli.input.endpoint_options import secret_option
@@ -73,7 +74,7 @@ def add(
     """
     secret = None if secret_file is None else read_secret(secret_file, streams)
     body = {"target": target, "secret": secret, "notify_after_seconds": after}
-    added: RecipientAdded = relay.call("POST", f"{PATH}/recipients", body=body)
+    added: RecipientAdded = post_idempotent(relay, f"{PATH}/recipients", body)
     streams.mark_done(f"{added['name']} was added")
     streams.warn(*added["warnings"])
     if not streams.json:
@@ -158,7 +159,7 @@ def _show_added(added: RecipientAdded, streams: Streams) -> None:
 
 def _test(relay: ApiClient, streams: Streams, target: str | None, timeout: float) -> list[NoticeRecipient]:
     """Request a test, and return its recipients once each has a result or `timeout` seconds have passed."""
-    response: NoticeTested = relay.call("POST", f"{PATH}/test", body={"target": target})
+    response: NoticeTested = post_idempotent(relay, f"{PATH}/test", {"target": target})
     tested = response["data"]
     if not tested:
         raise CommandFailed(f"There are no recipients. Add one with `{suggest('notices', 'add', 'TARGET')}`.")

@@ -9,6 +9,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.jobs import watch_job
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
 from relay.cli.input.stdin import confirm, is_interactive
@@ -97,7 +98,7 @@ def _request(relay: ApiClient, body: dict[str, object], *, watch: str | None, ca
         return relay.call("GET", _path(watch))
     if cancel:
         return relay.call("DELETE", _path(cancel))
-    return relay.call("POST", relay.scoped(PATH), body={**body, "include_customers": True})
+    return post_idempotent(relay, relay.scoped(PATH), {**body, "include_customers": True})
 
 
 def _path(recovery_id: str) -> str:

@@ -15,6 +15,7 @@ import click
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import tenant_columns
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.groups import Group
 from relay.cli.input.options import example, yes_option
@@ -167,7 +168,7 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
     """Send a relay.test event to one endpoint, regardless of its subscriptions."""
     path = endpoint_path(relay, endpoint)
     body = None if event_type is None else {"type": event_type}
-    accepted: EventAccepted = relay.call("POST", f"{path}/test", body=body)
+    accepted: EventAccepted = post_idempotent(relay, f"{path}/test", body)
     streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
     with best_effort(streams):
         tested: EndpointShown = relay.call("GET", path)

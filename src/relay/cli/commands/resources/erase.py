@@ -10,6 +10,7 @@ import click
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import acting_organization
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.jobs import watch_job
 from relay.cli.commands.resources.erase_mentions import SCOPE_NEEDED, erase_mentions
 from relay.cli.input.options import yes_option
@@ -89,7 +90,7 @@ def _erase_subject(relay: ApiClient, streams: Streams, subject: str, *, no_custo
     organization = acting_organization(relay) if no_customers else None
     path = f"/v1/erasures?tenant={organization}" if organization else relay.scoped("/v1/erasures")
     try:
-        erasure: ErasureShown = relay.call("POST", path, body={"subject": subject} | ({"now": True} if now else {}))
+        erasure: ErasureShown = post_idempotent(relay, path, {"subject": subject} | ({"now": True} if now else {}))
     except ApiError as error:
         if error.problem and error.problem["code"] == "bad_filter":
             raise error.with_message(SCOPE_NEEDED) from None

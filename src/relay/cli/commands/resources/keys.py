@@ -13,6 +13,7 @@ from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import tenant_columns
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.groups import Group
 from relay.cli.input.listing import TimestampType
@@ -172,7 +173,7 @@ def create(
 
 def _create_through_api(settings: Settings, body: Mapping[str, object]) -> KeyCreated:
     with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
-        return relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
+        return post_idempotent(relay, PATH, {name: value for name, value in body.items() if value is not None})
 
 
 def _create_locally(

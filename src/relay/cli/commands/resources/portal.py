@@ -10,6 +10,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.commands.resources.tenants import tenant_path
 from relay.cli.groups import Group
 from relay.cli.input.durations import WholeSeconds
@@ -61,7 +62,7 @@ def session(
     body: dict[str, object] = {"expires_in_seconds": expires_in, "read_only": read_only}
     if actor is not None:
         body["actor"] = actor
-    created: PortalSessionCreated = relay.call("POST", path, body=body)
+    created: PortalSessionCreated = post_idempotent(relay, path, body)
     streams.mark_done("the session was created")
     # A table would wrap the link.
     streams.result(created, "\n".join(f"{name:<12}{value}" for name, value in created.items()))

@@ -9,6 +9,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import find_id
 from relay.cli.input.durations import Seconds
 from relay.cli.input.files import read_file
@@ -82,7 +83,7 @@ def command(
         "headers": parse_pairs(headers, ":", "NAME:VALUE"),
         "query": query,
     }
-    tested: SourceTested = relay.call("POST", f"/v1/sources/{find_id(relay, 'source', source)}/test", body=body)
+    tested: SourceTested = post_idempotent(relay, f"/v1/sources/{find_id(relay, 'source', source)}/test", body)
     streams.mark_done(f"the test event was accepted as {tested['receipt_id']}")
     results = None  # It stays None if the results cannot be fetched.
     with best_effort(streams):
