@@ -4,7 +4,6 @@ import asyncio
 import json
 import re
 import shlex
-from urllib.parse import urlsplit
 
 import pytest
 
@@ -13,9 +12,8 @@ from tests.cli.conftest import Shell
 from tests.services.ordering.ordered_events import drain
 from tests.services.resending.recoveries import ordered_outage, outage, step
 from tests.services.resending.replays import pending
-from tests.support.asgi import call, served
+from tests.support.asgi import served
 from tests.support.failing import exhaust, fail, succeed, sweep
-from tests.support.vendor_requests import signed_request
 
 NEW_URL = "https://new.example.com/hooks"
 
@@ -306,15 +304,3 @@ async def test_resend_to_a_skipping_endpoint_leads_to_its_recovery(harness, oper
     await sweep(harness)
     await operator.follow(resume)
     assert (await pending(harness, endpoint)).keys() == receipts(missed)
-
-
-@pytest.mark.parametrize(("method", "action"), [("PATCH", ""), ("POST", "/rotate")])
-async def test_new_secret_offers_to_retry_the_kept_requests(harness, operator, method, action):
-    fields = {"name": "code", "provider": "github", "secret": "wrong", "keep_rejected": True}
-    source = (await harness.send("POST", "/v1/sources", fields)).json()
-    request = signed_request("github", urlsplit(source["ingest_url"]).path, secret="right")
-    await call(harness.app, "POST", request.url, headers=request.headers.items(), body=request.body)
-    changed = await harness.send(method, f"/v1/sources/{source['id']}{action}", {"secret": "right"})
-    (command,) = re.findall("`relay (sources rejections [^`]+)`", " ".join(changed.json()["warnings"]))
-    await operator.run(command)
-    assert (await harness.count("receipts"), await harness.count("rejections")) == (1, 0)

@@ -1,7 +1,10 @@
 """Have a source with a mistyped secret reject requests, then fix it and retry them."""
 
+from relay.domain import ids
+from relay.domain.auth.secret import Secret
+from relay.store.sources.vendors import VendorStore
 from tests.gateway.api.harness import DEADLINE
-from tests.services.sources.management import SOURCES, create_source, patch
+from tests.services.sources.management import SOURCES, create_source
 from tests.services.sources.vendor_sources import get
 from tests.support.asgi import call
 from tests.support.installation import eventually
@@ -16,7 +19,9 @@ async def mistyped(harness, provider="github", **fields):
 
 
 async def fix(harness, source):
-    await patch(harness, source, secret=vendor_secret(source["provider"]))
+    """Store the right secret without the retry that the API adds, as if that had been interrupted."""
+    store = VendorStore(harness.api.state.deps.credentials, source["tenant"], credentials_version=None)
+    await store.change(ids.parse(ids.SOURCE, source["id"]), {}, Secret(vendor_secret(source["provider"])))
 
 
 async def send(harness, source, body=None, query="", **options):

@@ -74,7 +74,6 @@ async def test_a_request_before_the_secret_is_verified_as_of_its_arrival(harness
     await sql(harness, "update rejections set received_at = received_at - interval '1 hour'")
     assert await send(harness, source, b"[2]", timestamp=time.time() - 3600) == 503
     await rotate(harness, source, secret=vendor_secret("stripe"))
-    assert await retry(harness, source) == {"accepted": 1, "rejected": 1}
     assert await payloads(harness) == [b"[1]"]
     assert [each["cause"] for each in (await listed(harness, source))["data"]] == ["timestamp_stale"]
 
@@ -168,7 +167,7 @@ async def test_copies_without_an_id_become_one_event_even_if_an_older_release_st
         await sql(harness, "update rejections set fingerprint = null")
     await asyncio.gather(*[send_as_postmark(harness, source) for _ in range(4)])
     await patch(harness, source, secret="a:b")
-    assert await retry(harness, source) == {"accepted": 1, "duplicates": 2}
+    assert (await payloads(harness), await stored(harness)) == ([b"{}"], 0)
 
 
 async def test_identical_copies_rewrite_their_row_once_a_minute(harness):
@@ -190,7 +189,7 @@ async def test_events_with_the_same_body_stay_apart(harness):
     assert await stored(harness) == 2
     await patch(harness, source, id_from="header:x-serial")
     await patch(harness, source, secret="a:b")
-    assert await retry(harness, source) == {"accepted": 3}
+    assert await payloads(harness) == [b"{}"] * 3
 
 
 async def test_an_erasure_finds_the_repeats_of_a_request_that_had_no_subject(harness):

@@ -204,7 +204,6 @@ async def test_a_retried_rejection_keeps_its_headers_until_it_is_erased(installa
         post(vendor_request("github", source["ingest_url"], start, headers={"x-note": "private"}))
     await eventually(lambda: installation.fetch("select from rejections"), DEADLINE, "a rejection")
     call("PATCH", f"sources/{source['id']}", secret=secret_of("github"))
-    call("POST", f"sources/{source['id']}/rejections/retry")
     [received] = await echo.take(1)
     assert (received.headers["x-note"], is_as_from("github", received, start, "first")) == ("private", True)
     await installation.wait_until_delivered(1, DEADLINE)

@@ -58,7 +58,6 @@ async def test_a_retried_rejection_keeps_its_token_in_a_recreated_source(install
     assert send(source, authorization="the-right-key") == 401
     assert TOKEN not in str(call("GET", f"sources/{source['id']}/rejections"))
     call("PATCH", f"sources/{source['id']}", secret="the-right-key")
-    call("POST", f"sources/{source['id']}/rejections/retry")
     assert (await echo.take(1))[0].headers[NAME.lower()] == TOKEN
     assert "X-Goog-Resource-ID" in echo.names
     await installation.wait_until_delivered(1, DEADLINE)
@@ -92,7 +91,6 @@ async def test_events_are_kept_until_a_lost_token_key_is_replaced(installation, 
     call("POST", "keys", name="reloads-credentials", scopes=["read"])
     assert send(source, authorization="the-right-key") == 503
     call("PATCH", f"sources/{source['id']}", secret="the-right-key")
-    call("POST", f"sources/{source['id']}/rejections/retry")
     assert (await echo.take(1))[0].headers[NAME.lower()] == TOKEN
 
 

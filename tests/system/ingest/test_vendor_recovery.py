@@ -51,12 +51,6 @@ async def test_twenty_events_survive_a_wrong_secret_and_a_flood(running, client,
     assert receiver.bodies() == []
 
     client.patch(path, json={"secret": vendor_secret("github")}).raise_for_status()
-    step = {"next_cursor": None}
-    while True:
-        params = {"cursor": step["next_cursor"]} if step["next_cursor"] else {}
-        step = client.post(f"{path}/rejections/retry", params=params).raise_for_status().json()
-        if step["next_cursor"] is None:
-            break
     assert send(client, source, b'{"last": true}') == 200
     await receiver.wait_for_async(21, DEADLINE)
     assert receiver.bodies() == [*bodies, b'{"last": true}']

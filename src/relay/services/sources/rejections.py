@@ -23,7 +23,7 @@ from relay.web.problems import ErrorCode, ProblemError
 
 _POSITIONS = paging.by_timestamp(RejectionPosition)
 _PAUSE_SECONDS = 0.5
-_MAX_RETRY_CALLS = 4
+_MAX_RETRY_CALLS = 2  # Each takes up to 10 seconds, and the command waits for 30.
 
 
 class RejectionShown(ResponseModel):
@@ -98,13 +98,14 @@ async def count_unretried(ctx: Context, source_id: UUID) -> int:
     return await ctx.deps.rejections.count_unretried(ctx.tenant, source_id)
 
 
-async def retry_all_rejections(client: Client, source_id: UUID, base_url: str) -> None:
-    """Continue a retry to its end, or for as long as a browser and a proxy can be expected to wait."""
+async def retry_all_rejections(client: Client, source_id: UUID, base_url: str) -> bool:
+    """Continue a retry for as long as a client can be expected to wait. Return whether it reached the end."""
     cursor = None
     for _ in range(_MAX_RETRY_CALLS):
         cursor = (await retry_rejections(client, source_id, cursor, base_url)).next_cursor
         if cursor is None:
-            return
+            return True
+    return False
 
 
 @command(Scope.ADMIN, Scope.SUPPORT)

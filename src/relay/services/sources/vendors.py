@@ -9,11 +9,12 @@ from pydantic import SecretStr
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import TOKEN_ENTROPY_BYTES
 from relay.domain.endpoints.source_link import VendorSecret
-from relay.domain.vendors.options import check_secret, find_provider, parse_options
+from relay.domain.vendors.options import check_key, check_secret, find_provider, parse_options
 from relay.services.context import Context
 from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.parsing import invalid_field
 from relay.services.sources.models import SourceChange, SourceNew
+from relay.services.sources.new_secrets import choose_overlap
 from relay.store.sources.source_rows import SourceRow
 from relay.store.sources.vendors import VendorStore
 
@@ -48,13 +49,24 @@ async def change(
     )
 
 
-async def rotate(
-    ctx: Context, source_id: UUID, provider: str, given: SecretStr | None, secret_version: str | None
-) -> SourceRow:
-    if given is None and (name := find_provider(provider).secret_name):
+async def read_new_secret(ctx: Context, source: SourceRow, given: SecretStr | None) -> tuple[Secret, float]:
+    """Return the secret to rotate to, and the overlap of the replaced one."""
+    vendor = source.vendor
+    assert vendor is not None, "only a vendor source takes a given secret"
+    if (secret := given_secret(vendor.provider, given)) is not None:
+        if ctx.client.is_apply_step:  # Its plan rotates only if the replaced secret gets an overlap.
+            return secret, ctx.deps.secret_overlap_seconds
+        options = parse_options(vendor.provider, vendor.overrides)
+        check_key(options, secret)
+        return secret, await choose_overlap(ctx, source, options, secret)
+    if name := find_provider(vendor.provider).secret_name:
         raise invalid_field("secret", f"Provide the vendor's new {name}. Relay cannot generate it.")
-    secret = given_secret(provider, given) or _new_token(ctx)
-    overlap = ctx.deps.secret_overlap_seconds
+    return _new_token(ctx), ctx.deps.secret_overlap_seconds
+
+
+async def rotate(
+    ctx: Context, source_id: UUID, secret: Secret, overlap: float, secret_version: str | None
+) -> SourceRow:
     return await apply_source_change(
         ctx,
         source_id,

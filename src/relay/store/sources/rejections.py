@@ -13,6 +13,7 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
+import asyncpg
 import msgspec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
@@ -164,11 +165,6 @@ class RejectionStore:
         count: int = await self._database.fetch_value("count_rejections", source.tenant, source.id, MAX_DAYS)
         return count
 
-    async def count_mismatches(self, source: SourceRow) -> tuple[int, datetime | None]:
-        """Return how many kept requests another secret could verify, and when the first arrived."""
-        (row,) = await self._database.fetch("count_mismatches", source.tenant, source.id)
-        return row["count"], row["since"]
-
     async def count_unretried(self, tenant: str, source_id: UUID) -> int:
         count: int = await self._database.fetch_value("count_unretried", tenant, source_id)
         return count
@@ -202,16 +198,29 @@ class RejectionStore:
             if row is None:
                 return None
             position = RejectionPosition(row["received_at"], row["id"])
-            if (cipher := self._cipher(row["ciphertext"])) is None:
+            if not (copies := self._decrypt_copies(row)):
                 return position, [Rejection.SECRET_UNREADABLE]
-            first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
-            repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
-            results = await verify([RequestCopy(position.received_at, first), *repeats])
+            results = await verify(copies)
             if causes := [str(result) for result in results if not isinstance(result, Retried)]:
                 await on(connection).execute("set_rejection_cause", position.id, shown_cause(causes))
             else:
                 await on(connection).execute("delete_rejection", position.id)
         return position, results
+
+    async def read_next(
+        self, source: SourceRow, after: RejectionPosition
+    ) -> tuple[RejectionPosition, list[RequestCopy]] | None:
+        """Return the next rejection's position and copies, without changing it. Return None at the end."""
+        row = await self._database.fetch_one("take_rejection", source.tenant, source.id, MAX_DAYS, *after)
+        return None if row is None else (RejectionPosition(row["received_at"], row["id"]), self._decrypt_copies(row))
+
+    def _decrypt_copies(self, row: asyncpg.Record) -> list[RequestCopy]:
+        """Return a rejection's copies, or none if their encryption key is lost."""
+        if (cipher := self._cipher(row["ciphertext"])) is None:
+            return []
+        first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
+        repeats = [repeat.with_body(first.body) for repeat in _decrypt_repeats(cipher, row["repeats"])]
+        return [RequestCopy(row["received_at"], first), *repeats]
 
 
 def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[RequestCopy], newest: UUID) -> bytes:

@@ -72,13 +72,6 @@ cross join lateral unrecovered_requests(s) u
 where s.tenant = $1 and s.id = $2
   and (u.retried_at is null or u.retried_at < (select k.created_at from secrets k where k.id = s.secret_id));
 
--- name: count_mismatches
--- parameters: tenant, source id
--- index: sources_pkey or sources_page
-select count(*) as count, min(u.received_at) as since from sources s cross join lateral unrecovered_requests(s) u
-where s.tenant = $1 and s.id = $2
-  and u.cause in ('secret_missing', 'secret_unreadable', 'signature_mismatch', 'url_signature_mismatch');
-
 -- name: has_new_secret
 -- parameters: tenant, source id
 -- index: sources_pkey or sources_page, secrets_pkey, rejections_of_source

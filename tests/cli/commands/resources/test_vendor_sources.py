@@ -211,8 +211,9 @@ async def test_rejections_are_listed_retried_and_discarded(shell):
     assert [post(source, each, body=each) for each in (b"right", b"forged")] == [401, 401]
     assert shell.run("sources", "rejections", "typo").stdout.count(b"signature_mismatch") == 2
     sources(shell, "rotate-secret typo --secret-file -", b"right")
+    assert len(sources(shell, "rejections typo")["data"]) == 1
     retried = sources(shell, "rejections typo --retry")
-    assert (retried["accepted"], retried["rejected"], len(sources(shell, "rejections typo")["data"])) == (1, 1, 1)
+    assert (retried["accepted"], retried["rejected"], len(sources(shell, "rejections typo")["data"])) == (0, 1, 1)
     assert retried["not_kept"] is None
     assert "rejections typo --discard" in run_on_terminal(shell, "sources", "rejections", "typo", "--retry")
 

@@ -90,12 +90,12 @@ async def test_the_setup_is_incomplete_until_every_kept_request_was_retried(harn
 
 async def test_a_corrected_secret_continues_a_retry_that_ran_out_of_time(harness, admin):
     setup = await ready_for_events(admin, secret="wrong")
-    for _ in range(3):
+    for _ in range(2):
         await post_from_github(harness, admin, setup)
     harness.relay.api.state.deps = replace(harness.relay.api.state.deps, rejection_retry_seconds=0)
     admin.app = ConsoleHarness.wrapping(harness.relay).app
     await save_secret(admin, setup, "right")
-    assert len(await harness.relay.sql("select from deliveries")) == 3
+    assert len(await harness.relay.sql("select from deliveries")) == 2
 
 
 async def test_a_handlers_url_in_another_spelling_is_a_duplicate(admin):

@@ -222,10 +222,8 @@ async def test_new_secret_is_blamed_only_after_it_has_failed(harness, browser):
     for secret, is_blamed in (("another", True), ("right", False)):
         assert "rejecting" in (await browser.get(path)).values("data-status")
         saved = await browser.get((await browser.post(f"{path}/secret", {"secret": secret})).location)
-        assert "new-secret" in saved.values("data-fact")
-        assert "rejecting" not in (await browser.get(SOURCES)).values("data-status")
-        retried = await browser.post(f"{path}/rejections/retry")
-        assert ("rejecting" in retried.values("data-status")) == is_blamed
+        assert ("rejecting" in saved.values("data-status")) == is_blamed
+    assert await harness.relay.count("receipts") == 1
 
 
 async def test_a_source_lists_only_its_own_events(harness, browser):

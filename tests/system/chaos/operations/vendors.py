@@ -73,7 +73,7 @@ def add_own_source(world):
 
 @operation(times=3)
 def rotate_source_secret(world):
-    """The vendor uses its new secret first. Relay keeps the repeated request once, and a retry accepts it."""
+    """The vendor uses its new secret first. Relay keeps the repeated request once, and the secret retries it."""
     (source,) = world.organization.sources
     earlier = post_to_own_source(world, (RETRY, OK))
     event, secret = _new_event(world, source, (OK,)), world.rng.randbytes(16).hex()
@@ -83,10 +83,9 @@ def rotate_source_secret(world):
     # A response does not wait for a slow write.
     world.wait_for_no("unkept requests", lambda: [] if any(world.rows(None, rejections)) else [event])
     expect("rejections_are_kept_once", world.call(None, "GET", rejections)["total"], 1, "listing them")
-    _set_secret(world, source, secret)
     steps.accept(world, world.organization, event)
-    retried = world.call(None, "POST", f"{rejections}/retry")
-    expect("rejections_are_kept_once", (retried["accepted"], retried["duplicates"]), (1, 0), "retrying them")
+    _set_secret(world, source, secret)
+    expect("rejections_are_kept_once", world.call(None, "GET", rejections)["total"], 0, "setting the secret")
     _find_receipt(world, world.organization, event)
     redrives.replay_since(world, _own_handler(world), "all", earlier)
 

@@ -42,7 +42,6 @@ from relay.services.sources.forwarding import suggest_name, unused_name
 from relay.services.sources.handler_setup import add_handler
 from relay.services.sources.models import SourceChange, SourceNew, SourceShown
 from relay.services.sources.preparation import NO_SECRET
-from relay.services.sources.rejections import retry_all_rejections
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ProblemError
 from relay.web.public_url import base_url, public_url
@@ -157,9 +156,6 @@ async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
         changed = await sources.change_source(visit.client, source_id, change, base, secret_version)
     except ProblemError as rejection:
         return await show_steps(visit, source, form_errors(rejection, ("secret",)))
-    if await list_handlers(visit.client, source.name):
-        # Requests that failed verification may pass with the new secret.
-        await retry_all_rejections(visit.client, source_id, base)
     return await _continue_setup(visit, changed)
 
 
