@@ -263,7 +263,7 @@ async def test_fence_covers_every_table_that_a_release_queries(old, database, da
     settings = {"application_name": "relay gateway api", "relay.schema": str(old.release.schema)}
     connection = await asyncpg.connect(database_dsn, server_settings=settings)
     try:
-        for table in tables - {"schema_migrations"}:
+        for table in tables - {"schema_migrations", "schema_backfills"}:  # These say whether a process may start.
             with pytest.raises(asyncpg.ObjectNotInPrerequisiteStateError):
                 await connection.execute(f"table {table}")
     finally:
