@@ -229,7 +229,7 @@ RESPONSES = {
     "GET /v1/event-types/invoice.new": {**EVENT_TYPE, "description": "", "example": None, "archived": False},
     "PUT /v1/event-types/invoice.new": EVENT_TYPE,
     "DELETE /v1/event-types/invoice.paid": None,
-    "POST /v1/receipts/cancel": {"dry_run": False, "count": 1, "not_found": [], "deliveries": []},
+    "POST /v1/receipts/cancel": {"dry_run": False, "count": 1, "left_out": 0, "not_found": [], "deliveries": []},
     f"DELETE /v1/receipts/{RECEIPT_ID}/payload": None,
     "GET /v1/keys": {"data": [KEY], "next_cursor": None},
     "POST /v1/keys": {**KEY, "secret": "rk_x"},

@@ -119,9 +119,11 @@ async def test_only_null_ends_a_link(harness):
 
 async def test_types_follow_a_new_prefix_unless_the_file_sets_them(harness):
     typed = HANDLER | {"event_types": ["stripe.invoice.*"]}
-    await create_all(harness, {"sources": {"pay": STRIPE}, "endpoints": dict.fromkeys("abc", typed)})
+    urls = {name: {"url": f"{URL}/{name}"} for name in "abc"}
+    await create_all(harness, {"sources": {"pay": STRIPE}, "endpoints": {name: typed | urls[name] for name in urls}})
     await forget_applies(harness)
-    config = {"sources": {"pay": {"type_prefix": "billing"}}, "endpoints": {"b": HANDLER, "c": typed}}
+    endpoints = {"b": HANDLER | urls["b"], "c": typed | urls["c"]}
+    config = {"sources": {"pay": {"type_prefix": "billing"}}, "endpoints": endpoints}
 
     (warning,) = (await preview(harness, config))["warnings"]
 

@@ -38,6 +38,7 @@ def source(request, before=None, **expected):
 
 
 CASES = {
+    "duplicate": endpoint(HOOK | {"url": f"{URL}/app"}, warns=("of-app",)),
     "plain": endpoint(HOOK | {"event_types": ["invoice.*", "stripe.charge.failed"]}),
     "unknown type": endpoint(HOOK | {"event_types": ["invoce.paid"]}, warns=("invoce.paid",)),
     "unused default": endpoint(HOOK | {"signature": "stripe"}, defaults={"hmac": HMAC}, warns=("`hmac`",)),
@@ -88,7 +89,9 @@ async def enter_new_tenant(harness, name, case):
     assert tenant.status == 201, tenant
     harness.default_headers.append(("Relay-Tenant", tenant.json()["id"]))
     # Every source has an endpoint, so that an apply has no warnings about the rest of the tenant.
-    receivers = {f"of-{each}": HOOK | {"source": each, "channels": []} for each in BASE["sources"]}
+    receivers = {
+        f"of-{each}": HOOK | {"url": f"{URL}/{each}", "source": each, "channels": []} for each in BASE["sources"]
+    }
     assert (await harness.send("POST", "/v1/config/apply", {"config": BASE | {"endpoints": receivers}})).status == 200
     if case.before is None:
         return None

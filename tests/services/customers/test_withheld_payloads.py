@@ -157,6 +157,20 @@ async def test_filter_cannot_probe_a_canceled_event(scene, customer):
     assert await matches("organization") == (1, 1)
 
 
+async def test_explanation_cannot_probe_a_canceled_event(scene):
+    await scene.change("cancel")
+    for name, note in (("right", SECRET), ("wrong", "other")):
+        body = {"name": name, "url": f"https://example.com/{name}", "filter": {"data": {"note": note}}}
+        assert (await scene.send("key", "POST", "/v1/endpoints", body)).status == 201
+
+    async def explanations(caller):
+        reply = await scene.send(caller, "GET", "/v1/receipts/{receipt}/excluded-endpoints")
+        return {each["text"] for each in reply.json()["data"]}
+
+    assert len(await explanations("key")) == 1
+    assert len(await explanations("organization")) == 2
+
+
 @pytest.mark.parametrize("customer", ["key", "session"])
 async def test_script_cannot_read_a_canceled_event(scene, customer):
     body = {"transformation": SCRIPT, "receipt_id": scene.ids["receipt"]}

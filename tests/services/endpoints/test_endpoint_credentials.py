@@ -195,7 +195,7 @@ async def test_saving_an_expiring_client_certificate_warns(harness, authority, d
     tls = issue(authority, days)
     created = await harness.create(tls=tls)
     changed = await harness.send("PATCH", path_of(await harness.create()), {"tls": tls})
-    config = {"endpoints": {"erp": {"url": URL, "tls": tls, "secret": "whsec_" + "QUJD" * 8}}}
+    config = {"endpoints": {"erp": {"url": f"{URL}/erp", "tls": tls, "secret": "whsec_" + "QUJD" * 8}}}
     applied = await harness.send("POST", "/v1/config/apply", {"config": config})
     for saved in (created, changed.json(), applied.json()):
         assert len(saved["warnings"]) == count
