@@ -7,7 +7,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from tests.released.database.calls import request, send
 from tests.released.database.jobs import ADDRESS, EXPIRING
 from tests.released.database.scenario import encode
-from tests.released.database.vendors import github_request, ingest_path, sign
+from tests.released.database.vendors import GITHUB_HMAC, MISREADS_GITHUB, github_request, ingest_path, sign
 
 TENANT = {"Relay-Tenant": "acct_source_options"}
 SECRET = "released-vendor-secret"
@@ -84,7 +84,7 @@ class SourceOptions:
 
     def _rejections(self):
         scenario = self.scenario
-        source = self._source("mistyped", "github", secret="a-mistyped-secret", subject_from="body:repository")
+        source = self._source("mistyped", **MISREADS_GITHUB, secret=SECRET, subject_from="body:repository")
         path, headers = f"/v1/sources/{source['id']}/rejections", scenario.operator | TENANT
         scenario.endpoint("kept", "github.*", TENANT)
         assert send(scenario.client, github_request(source, "forged", "another-secret")).status_code == 401
@@ -95,7 +95,7 @@ class SourceOptions:
         for each in (github_request(source, "kept", "another-secret"), kept, erased):
             assert send(scenario.client, each).status_code == 401
         scenario.wait_until("three are kept", lambda: scenario.call("GET", path, headers=TENANT)["total"] == 3)
-        scenario.call("PATCH", f"/v1/sources/{source['id']}", {"secret": SECRET}, TENANT)
+        scenario.call("PATCH", f"/v1/sources/{source['id']}", {"hmac": GITHUB_HMAC}, TENANT)
 
         # A rejection's time is a deadline, which the restore moves.
         listed = scenario.call("GET", path, headers=TENANT)["data"]

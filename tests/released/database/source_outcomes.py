@@ -2,7 +2,7 @@
 
 from tests.released.database.calls import request, send
 from tests.released.database.scenario import encode
-from tests.released.database.vendors import github_request
+from tests.released.database.vendors import GITHUB_HMAC, MISREADS_GITHUB, github_request
 
 TENANT = {"Relay-Tenant": "acct_source_outcomes"}
 PATH = "/source-notices"
@@ -20,7 +20,7 @@ class SourceOutcomes:
         scenario.call("POST", "/v1/notices/recipients", recipient, TENANT)
 
     def write_history(self):
-        scenario, source = self.scenario, self._source("unhandled", SECRET)
+        scenario, source = self.scenario, self._source("unhandled", provider="github")
         scenario.endpoint("deleted-handler", "*", TENANT, source="unhandled")
         scenario.wait(scenario.ingest(github_request(source, "push", SECRET), TENANT), status="delivered")
         scenario.call("DELETE", scenario.path("deleted-handler"), headers=TENANT)
@@ -44,7 +44,7 @@ class SourceOutcomes:
 
     def _redeliver_rejected_events(self):
         """Leave three kept requests, which would be a problem if Relay forgot which events they carry."""
-        scenario, source = self.scenario, self._source("redelivered", "a-mistyped-secret")
+        scenario, source = self.scenario, self._source("redelivered", **MISREADS_GITHUB)
         path = f"/v1/sources/{source['id']}"
         events = [github_request(source, event, SECRET) for event in ("create", "fork", "release")]
         for event in events:
@@ -54,11 +54,11 @@ class SourceOutcomes:
             return scenario.call("GET", f"{path}/rejections", headers=TENANT)["total"] == len(events)
 
         scenario.wait_until("the requests are kept", are_kept)
-        scenario.call("PATCH", path, {"secret": SECRET}, TENANT)
+        scenario.call("PATCH", path, {"hmac": GITHUB_HMAC}, TENANT)
         for event in events:
             scenario.ingest(event, TENANT)
         scenario.endpoint("late-handler", "*", TENANT, source="redelivered")
         assert are_kept()
 
-    def _source(self, name, secret):
-        return self.scenario.call("POST", "/v1/sources", {"name": name, "provider": "github", "secret": secret}, TENANT)
+    def _source(self, name, **fields):
+        return self.scenario.call("POST", "/v1/sources", {"name": name, "secret": SECRET, **fields}, TENANT)

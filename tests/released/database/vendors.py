@@ -57,6 +57,17 @@ class Vendors:
         return self.scenario.call("POST", "/v1/sources", fields, TENANT)
 
 
+GITHUB_HMAC = {"header": "X-Hub-Signature-256", "prefix": "sha256="}
+MISREADS_GITHUB = {
+    "provider": "hmac",
+    "hmac": GITHUB_HMAC | {"signed_text": "wrong{body}"},
+    "type_prefix": "github",
+    "type_from": "header:X-GitHub-Event",
+    "id_from": "header:X-GitHub-Delivery",
+}
+"""A source that rejects a `github_request` until it gets `GITHUB_HMAC`. Unlike a new secret, that retries nothing."""
+
+
 def github_request(source, event, secret):
     body = encode({"repository": event})
     headers = {"X-GitHub-Event": event, "X-GitHub-Delivery": f"guid-{event}"}
