@@ -45,7 +45,7 @@ def reference() -> str:
 def _section(ctx: click.Context, command: click.Command, described_in: dict[str, str]) -> Iterator[str]:
     yield from (f"### relay {' '.join(ctx.command_path.split()[1:])}", "", *_help(command), "")
     yield from ("```sh", *example_lines(command), "```", "")
-    options = [each for each in command.get_params(ctx) if isinstance(each, click.Option) and not each.hidden]
+    options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
     own = [each for each in options if not {"--help", "--text", *_IN_USAGE} & set(each.opts)]
     common = [_IN_USAGE[flag] for each in options for flag in each.opts if flag in _IN_USAGE]
     arguments = [piece for piece in command.collect_usage_pieces(ctx) if own or piece != command.options_metavar]

@@ -5,7 +5,9 @@ from unittest.mock import ANY
 from tests.released.versions import parse_version
 
 BREAKS = {
-    "`--endpoint`, `--state` and `--status`": ["command_options: relay events *cancel --sta*"],
+    "`--endpoint`, `--state` and `--status`": [
+        f"command_options: relay events *cancel {flag}*" for flag in ("--endpoint", "--consumer", "--state", "--status")
+    ],
 }
 """The deliberate breaks of the latest release's interface.
 

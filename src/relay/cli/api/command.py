@@ -26,6 +26,7 @@ def api_command(  # noqa: PLR0913 - optional parts of a declaration
     fields: Mapping[str, str] | None = None,
     common: Sequence[str] = (),
     sections: HelpSections | None = None,
+    flag_errors: Mapping[str, str] | None = None,
     help_text: str | None = None,
     reach: Reach = Reach.ONE,
     timeout: httpx.Timeout = TIMEOUT,
@@ -47,7 +48,13 @@ def api_command(  # noqa: PLR0913 - optional parts of a declaration
                 function(relay, streams, **given)
 
         declare = click.command(
-            name, Command, help=help_text, epilog=example(*examples), common=common, sections=sections
+            name,
+            Command,
+            help=help_text,
+            epilog=example(*examples),
+            common=common,
+            sections=sections,
+            flag_errors=flag_errors,
         )
         command = declare_reach(reach)(declare(click.pass_obj(run)))
         json_option(command)

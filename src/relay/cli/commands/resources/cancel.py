@@ -36,24 +36,16 @@ class _Found(NamedTuple):
     period: str
 
 
-def _reject_delivery_filter(ctx: click.Context, _: click.Parameter, value: str | None) -> None:
-    if value is not None:
-        raise click.UsageError(
-            "This command changes events at all their endpoints, so it has no --endpoint, --state or --status. "
-            "To stop deliveries to one endpoint, run `relay deliveries cancel`, or narrow its subscription with "
-            "`relay endpoints update --cancel-excluded`. To send to one endpoint, run "
-            "`relay events resend --endpoint`.",
-            ctx,
-        )
-
+_DELIVERY_FILTERS = dict.fromkeys(
+    ("--endpoint", "--consumer", "--state", "--status"),
+    "This command changes events at all their endpoints, so it has no --endpoint, --state or --status. To stop "
+    "deliveries to one endpoint, run `relay deliveries cancel`, or narrow its subscription with "
+    "`relay endpoints update --cancel-excluded`. To send to one endpoint, run `relay events resend --endpoint`.",
+)
 
 _selection = options(
     click.argument("receipt_ids", metavar="[RECEIPT_ID]...", nargs=-1),
     receipt.event_options,
-    *(
-        click.option(*flags, hidden=True, expose_value=False, callback=_reject_delivery_filter)
-        for flags in (("--endpoint", "--consumer"), ("--state",), ("--status",))
-    ),
     click.option("--dry-run", is_flag=True, help="Show who got the events, and change nothing."),
     yes_option,
 )
@@ -65,6 +57,7 @@ _selection = options(
     "relay events cancel --type 'invoice.*' --since 2026-11-30T09:00:00Z --until 2026-11-30T10:00:00Z --dry-run",
     "relay events cancel rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --yes",
     reach=Reach.HISTORY,
+    flag_errors=_DELIVERY_FILTERS,
     common=("--since", "--until", "--type", "--dry-run", "--yes", "--tenant"),
     sections={"More filters": ("--search", "--source", "--subject", "--event-id")},
 )
@@ -84,7 +77,13 @@ def cancel(
     _change(relay, streams, "cancel", found, dry_run=dry_run, yes=yes)
 
 
-@api_command(None, "uncancel", "relay events uncancel --type 'invoice.*' --since 2h --dry-run", reach=Reach.HISTORY)
+@api_command(
+    None,
+    "uncancel",
+    "relay events uncancel --type 'invoice.*' --since 2h --dry-run",
+    reach=Reach.HISTORY,
+    flag_errors=_DELIVERY_FILTERS,
+)
 @_selection
 def uncancel(
     relay: ApiClient, streams: Streams, /, receipt_ids: list[str], *, dry_run: bool, yes: bool, **filters: str | None
