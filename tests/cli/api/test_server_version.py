@@ -31,9 +31,7 @@ def client_for(respond, **options):
 
 
 @pytest.mark.parametrize("version", TOO_OLD)
-@pytest.mark.parametrize(
-    "request_line", ["POST /v1/endpoints", "DELETE /v1/keys/1", "GET /v1/keys", "GET /v1/new"]
-)
+@pytest.mark.parametrize("request_line", ["POST /v1/endpoints", "DELETE /v1/keys/1", "GET /v1/keys", "GET /v1/new"])
 def test_older_server_gets_one_read_and_no_write(version, request_line):
     methods = []
     with pytest.raises(ServerTooOld):
