@@ -199,6 +199,7 @@ async def test_second_rotation_keeps_the_only_secret_that_has_signed(harness):
         secret = (await rotate(harness, endpoint, **body)).json()["secret"]
         assert (await destination(harness, endpoint)).secret.expose() == secret
         assert await signs_with(harness, endpoint, key)
+    await apply(harness, {"endpoints": {"a": {"secret": secret}}})  # An apply sets only a value that has changed.
     await apply(harness, {"endpoints": {"a": {"secret": "from a file"}}})
     assert (await destination(harness, endpoint)).secret.expose() == "from a file"
     assert await signs_with(harness, endpoint, b"new")
