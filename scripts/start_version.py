@@ -106,7 +106,7 @@ def git(*arguments: str) -> str:
 def current_release() -> Release:
     """Return the release that is checked out. Raise `ValueError` if its migrations or functions may have changed."""
     if ".dev" in __version__:
-        raise ValueError(f"{__version__} is already started. There is nothing to do.")
+        raise ValueError(f"{__version__} is already started. Only a release needs this command.")
     if not (ROOT / "tests/released" / __version__).exists():
         raise ValueError(f"{__version__} is not recorded. First record it, as RELEASING.md describes.")
     if git("status", "--porcelain", STORE):

@@ -195,6 +195,8 @@ async def test_only_publishing_and_the_doctor_work_before_the_gateway_is_upgrade
     report = shell.run_json("doctor")
     levels = {check["check"]: check["level"] for check in report["checks"]}
     assert (levels["version"], levels["endpoints"]) == ("warning", "ok")
+    with_database = json.loads(installation.run("doctor", "--json").stdout)["checks"]
+    assert [check["level"] for check in with_database if check["check"] == "schema"] == ["warning"]
 
 
 @pytest.mark.slow

@@ -22,6 +22,8 @@ from relay.store.db.inspection import MIN_POSTGRES_VERSION, DatabaseInspector
 from relay.store.db.migrate import check_migrated, find_later_schema
 from relay.store.db.migrate.access import describe_web_access
 from relay.store.db.migrate.names import is_installed, require_free_names
+from relay.store.db.migrate.older_processes import is_previous_release_connected
+from relay.store.db.upgrade_gate import PREVIOUS_RELEASE
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.replication.commit_settings import FSYNC_OFF
@@ -39,6 +41,10 @@ MAX_HEARTBEAT_AGE_SECONDS = 30.0
 """The heartbeat age at which `/readyz` reports that no dispatcher is running."""
 
 _TIMEOUT_ADVICE = "Check the server's load, its log and the network."
+_BEFORE_UPGRADE = (
+    f"Relay {PREVIOUS_RELEASE} is running on this database, so its contents were not checked. "
+    "Use that version's `relay doctor` until you have upgraded."
+)
 
 
 async def diagnose_database(
@@ -147,7 +153,9 @@ async def _schema(database: Database) -> Findings:
         await check_migrated(database)
         await check_converted(database)
     except NotMigrated as error:
-        return (failure("schema", str(error)),)
+        async with database.connection() as connection:
+            is_before_upgrade = await is_previous_release_connected(connection)
+        return (warning("schema", _BEFORE_UPGRADE) if is_before_upgrade else failure("schema", str(error)),)
     return (ok("schema", "Up to date"),)
 
 

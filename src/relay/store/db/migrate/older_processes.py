@@ -21,13 +21,23 @@ where d.datname = current_database() and l.locktype = 'advisory' and l.mode = 'S
   and l.classid = $1 and l.objsubid = 2"""
 
 
-async def reject_older_processes(connection: Connection) -> None:
-    """Raise `NotMigrated` if a gateway or dispatcher of a release before the previous one is connected."""
+async def _connected_schemas(connection: Connection) -> dict[int, int]:
+    """Return the schema number of each connected gateway and dispatcher, by PostgreSQL process."""
     announcing = await connection.fetch(_ANNOUNCING, ANNOUNCING_SESSIONS)
     # A session may have only its name, or only its lock if a pooler has renamed it.
     schemas = {row["pid"]: 0 for row in announcing}
     for row in await connection.fetch(_ANNOUNCED, SCHEMA_LOCK):
         schemas[row["pid"]] = row["schema"]
+    return schemas
+
+
+async def is_previous_release_connected(connection: Connection) -> bool:
+    return PREVIOUS_SCHEMA in (await _connected_schemas(connection)).values()
+
+
+async def reject_older_processes(connection: Connection) -> None:
+    """Raise `NotMigrated` if a gateway or dispatcher of a release before the previous one is connected."""
+    schemas = await _connected_schemas(connection)
     older = sorted(pid for pid, schema in schemas.items() if schema < PREVIOUS_SCHEMA)
     if older:
         raise NotMigrated(
