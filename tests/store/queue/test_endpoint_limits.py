@@ -773,7 +773,7 @@ async def test_endpoint_timeout_is_capped_by_lease(harness: Harness) -> None:
     quick = await harness.add_endpoint(replace(UNLIMITED, name="quick", timeout_seconds=3.0))
     destinations = Destinations(harness.database, harness.vault, default_retry=DEFAULT, max_timeout_seconds=15.0)
     found = await destinations.read([slow, quick])
-    assert [getattr(found[each], "timeout_seconds", None) for each in (slow, quick)] == [15.0, 3.0]
+    assert [found[each].options.timeout_seconds for each in (slow, quick)] == [15.0, 3.0]
     assert [capped.name for capped in await destinations.exceeding_max_timeout()] == ["slow"]
 
 

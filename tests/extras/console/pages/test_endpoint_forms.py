@@ -404,7 +404,7 @@ async def test_tls_and_oauth2_secrets_are_saved_kept_and_never_displayed(harness
     pages = [rejected, *[await browser.get(f"{PATH}/{endpoint['id']}{suffix}") for suffix in ("", "/edit")]]
     assert not any(secret in page.markup for page in pages for secret in ("sesame", key.splitlines()[2]))
     loaded = await destination(harness.relay, endpoint)
-    assert (loaded.tls.client_key.expose(), loaded.success_statuses) == (key, (302, 409))
+    assert (loaded.tls.client_key.expose(), loaded.options.success_statuses) == (key, (302, 409))
     assert (loaded.oauth2.token_url, loaded.oauth2.client_secret.expose()) == (values["token_url"], "open sesame")
     assert loaded.oauth2.scopes == ("read", "write")
     assert (await only_endpoint(harness))["metadata"] == {"team": "bill\u2028ing"}
