@@ -77,6 +77,18 @@ async def test_another_credential_or_tenant_does_not_get_the_response(harness, o
     assert len(created) == 3
 
 
+async def test_space_after_the_token_does_not_hide_the_credential(harness, organization):
+    own = await harness.credentials.key("admin", tenant=organization.id)
+    other = (await harness.send("POST", "/v1/keys", {"name": "other", "scopes": ["admin"]})).json()
+    created = []
+    for token in (f"{own.secret} ", f"{other['secret']} ", own.secret):
+        harness.default_headers[:] = [("Authorization", f"Bearer {token}")]
+        created.append((await post(harness, ENDPOINTS, NEW)).json()["id"])
+    first, by_other, repeat = created
+    assert by_other != first
+    assert repeat == first
+
+
 async def test_revoked_key_does_not_get_the_response(harness, organization):
     leaked = (await harness.send("POST", "/v1/keys", {"name": "leaked", "scopes": ["admin"]})).json()
     harness.default_headers[:] = [bearer(leaked["secret"])]

@@ -78,7 +78,7 @@ class IdempotentRoute(JsonRoute):
 
 def _identify(request: JsonRequest, key: str) -> KeyedRequest:
     """Return the request's identity. These routes need a bearer token, unless Relay has no credentials yet."""
-    token = request.headers.get("authorization", "").rpartition(" ")[2]
+    token = request.headers.get("authorization", "").strip().rpartition(" ")[2]
     return KeyedRequest(
         api="v1",
         tenant=request.scope[CALLER].tenant,
