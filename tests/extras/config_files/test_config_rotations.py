@@ -101,6 +101,32 @@ async def test_a_handlers_file_does_not_undo_the_rotation_in_its_sources_file(ha
     assert await current_secret(harness, "endpoints") == TWO
 
 
+@pytest.mark.parametrize("handlers", [{}, {"a": {"description": "Payments"}}])
+async def test_forward_to_does_not_undo_the_rotation_of_its_handlers_secret(harness, handlers):
+    config = {"sources": {"a": {"provider": "stripe", "secret": ONE, "forward_to": URL}}, "endpoints": handlers}
+    await harness.send("POST", "/v1/config/apply", {"config": config})
+    await rotate(harness, "endpoints", TWO)
+
+    result = (await harness.send("POST", "/v1/config/apply", {"config": config})).json()
+
+    assert (result["changes"], result["kept"]) == ([], [["endpoints", "a"]])
+    assert await current_secret(harness, "endpoints") == TWO
+    assert await apply(harness, config | {"endpoints": {"a": {"sign_as_vendor": True}}}) == ["change endpoints a"]
+    assert await current_secret(harness, "endpoints") == ONE
+
+
+async def test_a_handlers_file_can_take_the_new_secret_before_its_sources_file(harness):
+    source = {"provider": "stripe", "forward_to": URL}
+    await harness.send("POST", "/v1/config/apply", {"config": {"sources": {"a": source | {"secret": ONE}}}})
+    await apply(harness, {"endpoints": {"a": {"secret": TWO}}})
+
+    assert await apply(harness, {"sources": {"a": source | {"secret": ONE}}}) == []
+    await harness.send("POST", "/v1/config/apply", {"config": {"sources": {"a": source | {"secret": TWO}}}})
+
+    assert await current_secret(harness, "endpoints") == TWO
+    assert (await find(harness, "endpoints"))["sign_as_vendor"]
+
+
 async def test_forward_to_alone_neither_resets_nor_reports_its_handlers_options(harness):
     sources = {"sources": {"a": {"provider": "token", "forward_to": URL}}}
     await harness.send("POST", "/v1/config/apply", {"config": sources | {"endpoints": {"a": {"description": "x"}}}})
