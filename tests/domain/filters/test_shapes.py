@@ -17,6 +17,7 @@ from relay.domain.filters.shapes import check_shapes
         ({"$or": [{"id": "a"}, {"type": {"$and": [["a"]]}}]}, ("$or", 1, "type", "$and", 0), "$in"),
         ({"metadata": {"source": ["stripe"]}}, ("metadata", "source"), "$in"),
         ({"time": {"after": "2030"}}, ("time", "after"), "data"),
+        ({"time": {"$gt": 1_700_000_000}}, ("time", "$gt"), "T09:05:00Z"),
         ({"type": {}}, ("type",), "data"),
         ({"id": None}, ("id",), "string"),
         ({"metadata": {"plan": "pro"}}, ("metadata", "plan"), "data"),

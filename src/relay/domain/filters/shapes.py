@@ -7,10 +7,12 @@ or changed filter is checked, so that a stored one keeps loading.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from numbers import Number
 from typing import Any
 
 from relay.domain.filters.pattern import InvalidFilter, Path
 
+_COMPARISONS = ("$eq", "$neq", "$gt", "$gte", "$lt", "$lte")
 _USE_DATA = 'To match a field of the payload, put it under `data`: {"data": {"plan": "pro"}}'
 _METADATA_FORM = f'`metadata` has only the name of the source, as in {{"metadata": {{"source": "shop"}}}}. {_USE_DATA}'
 
@@ -47,6 +49,8 @@ def _check_string(field: str, pattern: object, path: Path) -> None:
             raise InvalidFilter(place, has_no_fields)
         if is_equality and (member is None or isinstance(member, bool)):
             raise InvalidFilter(place, f"`{field}` is always a string. Compare it with one")
+        if field == "time" and name in _COMPARISONS and isinstance(member, Number):
+            raise InvalidFilter(place, '`time` is never a number. Compare it with a time, as in "2026-11-30T09:05:00Z"')
 
 
 def _members(pattern: object, path: Path) -> Iterator[tuple[Path, str, Any]]:
