@@ -82,6 +82,13 @@ async def test_only_an_event_that_the_disabled_endpoint_wanted_skipped_it(harnes
     assert await shared_badge(browser, wanted) != SKIPPED.label
 
 
+async def test_canceled_event_is_not_listed_as_skipped(harness, browser):
+    await harness.relay.create(name="active")
+    event = await Case(harness.relay).start("disable", when_disabled="skip")
+    await harness.relay.send("POST", "/v1/receipts/cancel", {"receipt_ids": [event["receipt_id"]]})
+    assert SKIPPED.label not in (await browser.get("/console/events")).texts(BADGE)
+
+
 @pytest.mark.parametrize(("condition", "expected"), [({"filter": {"data": {"type": "order.paid"}}}, 2), ({}, 3)])
 async def test_list_reads_a_bounded_amount_for_filters(harness, browser, monkeypatch, condition, expected):
     monkeypatch.setattr(statuses, "MAX_FILTERED_BYTES", 2 * len('{"type": "order.paid"}'))
