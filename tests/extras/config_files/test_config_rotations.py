@@ -88,6 +88,16 @@ async def test_separate_files_change_nothing_in_any_order_around_a_rotation(harn
     assert await current_secret(harness, "endpoints", "ledger") == FOUR
 
 
+async def test_a_handlers_file_neither_reports_nor_resets_what_forward_to_chose(harness):
+    sources = {"sources": {"a": {"provider": "stripe", "secret": ONE, "forward_to": URL}}}
+    handler = {"endpoints": {"a": {"ordering": "key"}}}
+    for config in (sources, handler):
+        applied = (await harness.send("POST", "/v1/config/apply", {"config": config})).json()
+
+    assert (applied["omitted"], applied["warnings"]) == ([], [])
+    assert await apply(harness, handler, reset_omitted=True) == []
+
+
 async def test_a_handlers_file_does_not_undo_the_rotation_in_its_sources_file(harness):
     source = {"provider": "stripe", "forward_to": URL}
     handler_file = {"endpoints": {"a": {"secret": ONE}}}

@@ -257,7 +257,8 @@ async def _plan_change(
         prepared.config = replace(prepared.config, hmac=old.hmac)
     new = prepared.config
     links.check_secret(plan, fields, new, secret)
-    if new.source is not None and "source" not in fields:
+    may_come_from_forward_to = new.name == new.source
+    if new.source is not None and "source" not in fields and not may_come_from_forward_to:
         plan.warnings.append(f"{new.name} keeps `source: {new.source}`, which the file omits. Export it again.")
 
     path = ("endpoints", old.name)
@@ -375,6 +376,8 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
         current["max_in_flight"] = defaults["max_in_flight"]
     if entry.get("source") is None:
         defaults = {name: value for name, value in defaults.items() if name not in links.LINK_FIELDS}
+        if old.sign_as_vendor and "source" not in entry and "signature" not in endpoint.applied_fields:
+            del defaults["signature"]  # The link chose the vendor's profile, possibly in another file.
 
     # A change merges some objects instead of replacing them, so the fields inside those need defaults too.
     nested_defaults = dict(_SCRIPT_DEFAULTS)
