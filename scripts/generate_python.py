@@ -166,12 +166,16 @@ def _method(types: Types, name: str, verb: str, path: str, operation: Schema, *,
         filters = "".join(f"{key}={value!r}, " for key, value in fixed.items())
         call = f"self._client.paginate({url}, tenant=tenant, {filters}**query)"
     else:
+        options = "tenant=tenant"
+        if any(each.get("name") == "Idempotency-Key" for each in operation.get("parameters", ())):
+            parameters.append("idempotency_key: str | None = None")
+            options += ", idempotency_key=idempotency_key"
         if body := json_body(operation.get("requestBody", {})):
             # Every call has a `tenant` argument, which replaces a body's field of that name.
             types.resolve(body)["properties"].pop("tenant", None)
             parameters.append(f"**fields: Unpack[types.{types.annotation(body)}]")
         result = f"types.{types.annotation(response)}" if response else "None"
-        call = f"self._client.request({verb.upper()!r}, {url}, {'json=fields, ' if body else ''}tenant=tenant)"
+        call = f"self._client.request({verb.upper()!r}, {url}, {'json=fields, ' if body else ''}{options})"
         if is_async:
             keyword, call = "async def", f"await {call}"
     summary = "\n        ".join(textwrap.wrap(operation["summary"].rstrip(".") + ".", 100))

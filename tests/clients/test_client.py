@@ -112,6 +112,18 @@ async def test_a_creation_is_not_repeated_on_a_server_that_ignores_the_key(scrip
     assert [request.line.split()[0] for request in requests] == ["POST", "GET"]
 
 
+async def test_a_failed_creation_can_be_repeated_with_its_errors_key(scripted):
+    async with scripted(RESET, (404, {}), (201, ENDPOINT)) as (relay, requests):
+        with pytest.raises(APIConnectionError) as raised:
+            await done(relay.endpoints.create(url="https://example.com"))
+        await done(relay.endpoints.create(url="https://example.com", idempotency_key=raised.value.idempotency_key))
+        with pytest.raises(ValueError, match="idempotency_key"):
+            await done(relay.request("GET", "/v1/endpoints", idempotency_key="a"))
+
+    first, _, repeat = requests
+    assert repeat == first
+
+
 async def test_exactly_the_posts_that_honor_a_key_get_one(scripted):
     posts = posts_by_key_support()
     async with scripted(*[(400, {})] * len(posts)) as (relay, requests):

@@ -2,7 +2,7 @@ import { type Bytes, toBase64, utf8 } from "./bytes.js";
 import { type ConsumeOptions, Consumer, type Message } from "./consumer.js";
 import { APIError, RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
-import type { BatchEvent, CallOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
+import type { BatchEvent, CallOptions, KeyedOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
 import { CALL_OPTIONS } from "./options.js";
 import { channelsOf, deliveryTime, encodeBatch, encodeEvent } from "./payload.js";
 import { Customers, Endpoints, EventTypes, PortalSessions, Receipts, Sources } from "./resources.js";
@@ -14,7 +14,7 @@ import { checkOptions } from "./unknown-options.js";
 export type Accepted = components["schemas"]["EventAccepted"];
 export type BatchResult = Accepted | components["schemas"]["EventRefused"];
 
-type UntypedOptions = CallOptions & { path?: unknown; query?: unknown; body?: unknown };
+type UntypedOptions = KeyedOptions & { path?: unknown; query?: unknown; body?: unknown };
 type EventHeaders = NonNullable<Operation<"POST", "/v1/events">["parameters"]["header"]>;
 
 const REQUEST_OPTIONS = [...CALL_OPTIONS, "path", "query", "body"];
@@ -151,19 +151,25 @@ export class Relay {
     return this.#transport.call({ ...options, method: "POST", target, headers, body, field, repeatable: true });
   }
 
-  #call(method: Method, route: string, options: UntypedOptions): Promise<unknown> {
-    checkOptions(options, REQUEST_OPTIONS);
-    const { path, query, body, tenant, signal } = options;
+  async #call(method: Method, route: string, options: UntypedOptions): Promise<unknown> {
     const isKeyed = method === "POST" && KEYED_PATH.test(route);
-    return this.#transport.call({
-      method,
-      target: toTarget(route, path, query),
-      headers: isKeyed ? { "Idempotency-Key": crypto.randomUUID() } : undefined,
-      body: body === undefined ? undefined : utf8(toJson(body, "body", this.#encoder)),
-      repeatable: method === "GET" || method === "PUT",
-      tenant,
-      signal,
-    });
+    checkOptions(options, isKeyed ? [...REQUEST_OPTIONS, "idempotencyKey"] : REQUEST_OPTIONS);
+    const { path, query, body, tenant, signal } = options;
+    const key = isKeyed ? (options.idempotencyKey ?? crypto.randomUUID()) : undefined;
+    try {
+      return await this.#transport.call({
+        method,
+        target: toTarget(route, path, query),
+        headers: { "Idempotency-Key": key },
+        body: body === undefined ? undefined : utf8(toJson(body, "body", this.#encoder)),
+        repeatable: method === "GET" || method === "PUT",
+        tenant,
+        signal,
+      });
+    } catch (error) {
+      if (error instanceof RelayError) error.idempotencyKey = key;
+      throw error;
+    }
   }
 }
 

@@ -5,7 +5,7 @@ export type Problem = components["schemas"]["Problem"];
 /** The base class of the client's errors. */
 export class RelayError extends Error {
   override name = "RelayError";
-  /** The key of the event that failed. If you send the event again with this key, it cannot be duplicated. */
+  /** The key of the event or the call that failed. If you repeat it with this key, it takes effect only once. */
   idempotencyKey?: string;
   /** The time in the failed event's envelope. Pass it together with `idempotencyKey`. */
   timestamp?: string;

@@ -18,6 +18,12 @@ export interface CallOptions {
 
 export const CALL_OPTIONS = ["tenant", "signal"];
 
+/** The options of a call that creates or rotates something. */
+export interface KeyedOptions extends CallOptions {
+  /** Calls that share a key take effect once. By default, the client generates one for its own retries. */
+  idempotencyKey?: string;
+}
+
 export interface SendOptions extends CallOptions {
   idempotencyKey?: string;
   orderingKey?: string;

@@ -1,11 +1,16 @@
 // Named methods for the most common routes. Bodies, filters and results use the API's own field names.
-import { CALL_OPTIONS, type CallOptions } from "./options.js";
+import { CALL_OPTIONS, type CallOptions, type KeyedOptions } from "./options.js";
 import type { Body, Items, Query, Requester, Returns } from "./routes.js";
 import { checkOptions } from "./unknown-options.js";
 
 /** A method sets its own `path`, `query` and `body`, so they are not among its options. */
 function checked(options?: CallOptions): CallOptions | undefined {
   checkOptions(options, CALL_OPTIONS);
+  return options;
+}
+
+function keyed(options?: KeyedOptions): KeyedOptions | undefined {
+  checkOptions(options, [...CALL_OPTIONS, "idempotencyKey"]);
   return options;
 }
 
@@ -43,8 +48,8 @@ export class Customers extends Resource {
 }
 
 export class Endpoints extends Resource {
-  create(body: Body<"create_endpoint">, options?: CallOptions): Returns<"create_endpoint"> {
-    return this.relay.request("POST", "/v1/endpoints", { ...checked(options), body });
+  create(body: Body<"create_endpoint">, options?: KeyedOptions): Returns<"create_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints", { ...keyed(options), body });
   }
 
   get(id: string, options?: CallOptions): Returns<"get_endpoint"> {
@@ -92,8 +97,8 @@ export class Endpoints extends Resource {
   }
 
   /** Send `relay.test`, or the catalog's example of `body.type`. */
-  test(id: string, body: Body<"send_test_event"> = {}, options?: CallOptions): Returns<"send_test_event"> {
-    return this.relay.request("POST", "/v1/endpoints/{id}/test", { ...checked(options), path: { id }, body });
+  test(id: string, body: Body<"send_test_event"> = {}, options?: KeyedOptions): Returns<"send_test_event"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/test", { ...keyed(options), path: { id }, body });
   }
 
   /** Run a script on a stored event or a sample. Nothing is saved or sent. */
@@ -109,8 +114,8 @@ export class Endpoints extends Resource {
     return this.relay.request("GET", "/v1/endpoints/{id}/secret", { ...checked(options), path: { id } });
   }
 
-  rotateSecret(id: string, body: Body<"rotate_secret"> = {}, options?: CallOptions): Returns<"rotate_secret"> {
-    return this.relay.request("POST", "/v1/endpoints/{id}/rotate-secret", { ...checked(options), path: { id }, body });
+  rotateSecret(id: string, body: Body<"rotate_secret"> = {}, options?: KeyedOptions): Returns<"rotate_secret"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/rotate-secret", { ...keyed(options), path: { id }, body });
   }
 }
 
@@ -137,9 +142,9 @@ export class PortalSessions extends Resource {
   create(
     customer: string,
     body: Body<"create_portal_session"> = {},
-    options?: CallOptions,
+    options?: KeyedOptions,
   ): Returns<"create_portal_session"> {
-    return this.relay.request("POST", "/v1/tenants/{id}/portal-sessions", { ...checked(options), path: { id: customer }, body });
+    return this.relay.request("POST", "/v1/tenants/{id}/portal-sessions", { ...keyed(options), path: { id: customer }, body });
   }
 }
 
@@ -163,8 +168,8 @@ export class Receipts extends Resource {
 }
 
 export class Sources extends Resource {
-  create(body: Body<"create_source">, options?: CallOptions): Returns<"create_source"> {
-    return this.relay.request("POST", "/v1/sources", { ...checked(options), body });
+  create(body: Body<"create_source">, options?: KeyedOptions): Returns<"create_source"> {
+    return this.relay.request("POST", "/v1/sources", { ...keyed(options), body });
   }
 
   get(id: string, options?: CallOptions): Returns<"get_source"> {
@@ -184,7 +189,7 @@ export class Sources extends Resource {
   }
 
   /** Rotate the secret. For a vendor source, pass the vendor's new `secret`. */
-  rotate(id: string, body: Body<"rotate_source"> = {}, options?: CallOptions): Returns<"rotate_source"> {
-    return this.relay.request("POST", "/v1/sources/{id}/rotate", { ...checked(options), path: { id }, body });
+  rotate(id: string, body: Body<"rotate_source"> = {}, options?: KeyedOptions): Returns<"rotate_source"> {
+    return this.relay.request("POST", "/v1/sources/{id}/rotate", { ...keyed(options), path: { id }, body });
   }
 }

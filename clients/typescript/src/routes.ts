@@ -1,5 +1,5 @@
 // Derive each route's argument and result types from the generated schema.
-import type { CallOptions } from "./options.js";
+import type { KeyedOptions } from "./options.js";
 import type { operations, paths } from "./schema.js";
 
 export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -13,7 +13,7 @@ export type Item<O> = Result<O> extends { data: (infer Each)[] } ? Each : never;
 export type ListPath = {
   [P in PathFor<"GET">]: "next_cursor" extends keyof Result<Operation<"GET", P>> ? P : never;
 }[PathFor<"GET">];
-export type RequestOptions<O> = CallOptions & {
+export type RequestOptions<O> = KeyedOptions & {
   path?: O extends { parameters: { path?: infer Path } } ? Path : never;
   query?: O extends { parameters: { query?: infer Query } } ? Query : never;
   body?: O extends { requestBody?: infer Body } ? Json<NonNullable<Body>> : never;

@@ -5,7 +5,7 @@ export type { ConsumeOptions, Message } from "./consumer.js";
 export { APIConnectionError, APIError, InvalidSignature, RelayError } from "./errors.js";
 export type { Problem } from "./errors.js";
 export type { Encoder } from "./json.js";
-export type { BatchEvent, CallOptions, RelayOptions, SendOptions } from "./options.js";
+export type { BatchEvent, CallOptions, KeyedOptions, RelayOptions, SendOptions } from "./options.js";
 export type { components, operations, paths } from "./schema.js";
 export type { VerifyOptions } from "./signatures.js";
 export { verifyAsync } from "./verify-async.js";

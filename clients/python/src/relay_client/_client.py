@@ -117,9 +117,10 @@ class Relay:
         json: object = None,
         params: Mapping[str, Any] | None = None,
         tenant: str | None = None,
+        idempotency_key: str | None = None,
     ) -> Any:
         """Call any route of the API, and return the parsed response."""
-        return self._run(self._operations.request(method, path, json, params, tenant))
+        return self._run(self._operations.request(method, path, json, params, tenant, idempotency_key))
 
     def paginate(self, path: str, *, tenant: str | None = None, **params: Any) -> Iterator[dict[str, Any]]:
         """Iterate over every item of a list, such as `/v1/receipts`. `params` are its query parameters."""
@@ -286,8 +287,9 @@ class AsyncRelay:
         json: object = None,
         params: Mapping[str, Any] | None = None,
         tenant: str | None = None,
+        idempotency_key: str | None = None,
     ) -> Any:
-        return await self._run(self._operations.request(method, path, json, params, tenant))
+        return await self._run(self._operations.request(method, path, json, params, tenant, idempotency_key))
 
     async def paginate(self, path: str, *, tenant: str | None = None, **params: Any) -> AsyncIterator[dict[str, Any]]:
         while True:

@@ -10,7 +10,7 @@ class RelayError(Exception):
     """The base class of the client's exceptions."""
 
     idempotency_key: str | None = None
-    """The key of the event that failed. If you send the event again with this key, it cannot be duplicated."""
+    """The key of the event or the call that failed. If you repeat it with this key, it takes effect only once."""
 
     timestamp: datetime | str | None = None
     """The time in that event's envelope. Send it again with the key."""

@@ -11,7 +11,14 @@ from urllib.parse import quote
 
 class _Client(Protocol):
     def request(
-        self, method: str, path: str, *, json: object = ..., params: Mapping[str, Any] | None = ..., tenant: str | None
+        self,
+        method: str,
+        path: str,
+        *,
+        json: object = ...,
+        params: Mapping[str, Any] | None = ...,
+        tenant: str | None,
+        idempotency_key: str | None = ...,
     ) -> Any: ...
 
     def paginate(self, path: str, *, tenant: str | None, **params: Any) -> Iterator[dict[str, Any]]: ...
@@ -19,7 +26,14 @@ class _Client(Protocol):
 
 class _AsyncClient(Protocol):
     async def request(
-        self, method: str, path: str, *, json: object = ..., params: Mapping[str, Any] | None = ..., tenant: str | None
+        self,
+        method: str,
+        path: str,
+        *,
+        json: object = ...,
+        params: Mapping[str, Any] | None = ...,
+        tenant: str | None,
+        idempotency_key: str | None = ...,
     ) -> Any: ...
 
     def paginate(self, path: str, *, tenant: str | None, **params: Any) -> AsyncIterator[dict[str, Any]]: ...

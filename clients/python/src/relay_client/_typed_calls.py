@@ -34,9 +34,14 @@ class Customers(Resource):
 
 
 class Endpoints(Resource):
-    def create(self, *, tenant: str | None = None, **fields: Unpack[types.EndpointNew]) -> types.EndpointCreated:
+    def create(
+        self, *, tenant: str | None = None, idempotency_key: str | None = None, **fields: Unpack[types.EndpointNew]
+    ) -> types.EndpointCreated:
         """Create an endpoint."""
-        return cast("types.EndpointCreated", self._client.request("POST", "/v1/endpoints", json=fields, tenant=tenant))
+        return cast(
+            "types.EndpointCreated",
+            self._client.request("POST", "/v1/endpoints", json=fields, tenant=tenant, idempotency_key=idempotency_key),
+        )
 
     def get(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
         """Retrieve an endpoint."""
@@ -92,12 +97,24 @@ class Endpoints(Resource):
         )
 
     def test(
-        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EndpointTest]
+        self,
+        endpoint_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.EndpointTest],
     ) -> types.EventAccepted:
         """Send a test event to an endpoint."""
         return cast(
             "types.EventAccepted",
-            self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant),
+            self._client.request(
+                "POST",
+                f"/v1/endpoints/{segment(endpoint_id)}/test",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
+            ),
         )
 
     def preview(
@@ -137,13 +154,23 @@ class Endpoints(Resource):
         )
 
     def rotate_secret(
-        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.SecretGiven]
+        self,
+        endpoint_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.SecretGiven],
     ) -> types.SecretRotated:
         """Rotate an endpoint's secret."""
         return cast(
             "types.SecretRotated",
             self._client.request(
-                "POST", f"/v1/endpoints/{segment(endpoint_id)}/rotate-secret", json=fields, tenant=tenant
+                "POST",
+                f"/v1/endpoints/{segment(endpoint_id)}/rotate-secret",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
             ),
         )
 
@@ -179,12 +206,24 @@ class PortalSessions(Resource):
     _manages_customers = True
 
     def create(
-        self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.PortalSessionNew]
+        self,
+        uid: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.PortalSessionNew],
     ) -> types.PortalSessionCreated:
         """Create a portal session for a customer."""
         return cast(
             "types.PortalSessionCreated",
-            self._client.request("POST", f"/v1/tenants/{segment(uid)}/portal-sessions", json=fields, tenant=tenant),
+            self._client.request(
+                "POST",
+                f"/v1/tenants/{segment(uid)}/portal-sessions",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
+            ),
         )
 
 
@@ -215,9 +254,14 @@ class Receipts(Resource):
 
 
 class Sources(Resource):
-    def create(self, *, tenant: str | None = None, **fields: Unpack[types.SourceNew]) -> types.SourceCreated:
+    def create(
+        self, *, tenant: str | None = None, idempotency_key: str | None = None, **fields: Unpack[types.SourceNew]
+    ) -> types.SourceCreated:
         """Create a source."""
-        return cast("types.SourceCreated", self._client.request("POST", "/v1/sources", json=fields, tenant=tenant))
+        return cast(
+            "types.SourceCreated",
+            self._client.request("POST", "/v1/sources", json=fields, tenant=tenant, idempotency_key=idempotency_key),
+        )
 
     def get(self, source_id: str, /, *, tenant: str | None = None) -> types.SourceShown:
         """Retrieve a source."""
@@ -245,12 +289,24 @@ class Sources(Resource):
         self._client.request("DELETE", f"/v1/sources/{segment(source_id)}", tenant=tenant)
 
     def rotate(
-        self, source_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.SourceRotation]
+        self,
+        source_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.SourceRotation],
     ) -> types.SourceRotated:
         """Rotate a source's secret."""
         return cast(
             "types.SourceRotated",
-            self._client.request("POST", f"/v1/sources/{segment(source_id)}/rotate", json=fields, tenant=tenant),
+            self._client.request(
+                "POST",
+                f"/v1/sources/{segment(source_id)}/rotate",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
+            ),
         )
 
 
@@ -287,10 +343,15 @@ class AsyncCustomers(AsyncResource):
 
 
 class AsyncEndpoints(AsyncResource):
-    async def create(self, *, tenant: str | None = None, **fields: Unpack[types.EndpointNew]) -> types.EndpointCreated:
+    async def create(
+        self, *, tenant: str | None = None, idempotency_key: str | None = None, **fields: Unpack[types.EndpointNew]
+    ) -> types.EndpointCreated:
         """Create an endpoint."""
         return cast(
-            "types.EndpointCreated", await self._client.request("POST", "/v1/endpoints", json=fields, tenant=tenant)
+            "types.EndpointCreated",
+            await self._client.request(
+                "POST", "/v1/endpoints", json=fields, tenant=tenant, idempotency_key=idempotency_key
+            ),
         )
 
     async def get(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
@@ -350,13 +411,23 @@ class AsyncEndpoints(AsyncResource):
         )
 
     async def test(
-        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EndpointTest]
+        self,
+        endpoint_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.EndpointTest],
     ) -> types.EventAccepted:
         """Send a test event to an endpoint."""
         return cast(
             "types.EventAccepted",
             await self._client.request(
-                "POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant
+                "POST",
+                f"/v1/endpoints/{segment(endpoint_id)}/test",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
             ),
         )
 
@@ -399,13 +470,23 @@ class AsyncEndpoints(AsyncResource):
         )
 
     async def rotate_secret(
-        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.SecretGiven]
+        self,
+        endpoint_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.SecretGiven],
     ) -> types.SecretRotated:
         """Rotate an endpoint's secret."""
         return cast(
             "types.SecretRotated",
             await self._client.request(
-                "POST", f"/v1/endpoints/{segment(endpoint_id)}/rotate-secret", json=fields, tenant=tenant
+                "POST",
+                f"/v1/endpoints/{segment(endpoint_id)}/rotate-secret",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
             ),
         )
 
@@ -444,13 +525,23 @@ class AsyncPortalSessions(AsyncResource):
     _manages_customers = True
 
     async def create(
-        self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.PortalSessionNew]
+        self,
+        uid: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.PortalSessionNew],
     ) -> types.PortalSessionCreated:
         """Create a portal session for a customer."""
         return cast(
             "types.PortalSessionCreated",
             await self._client.request(
-                "POST", f"/v1/tenants/{segment(uid)}/portal-sessions", json=fields, tenant=tenant
+                "POST",
+                f"/v1/tenants/{segment(uid)}/portal-sessions",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
             ),
         )
 
@@ -489,10 +580,15 @@ class AsyncReceipts(AsyncResource):
 
 
 class AsyncSources(AsyncResource):
-    async def create(self, *, tenant: str | None = None, **fields: Unpack[types.SourceNew]) -> types.SourceCreated:
+    async def create(
+        self, *, tenant: str | None = None, idempotency_key: str | None = None, **fields: Unpack[types.SourceNew]
+    ) -> types.SourceCreated:
         """Create a source."""
         return cast(
-            "types.SourceCreated", await self._client.request("POST", "/v1/sources", json=fields, tenant=tenant)
+            "types.SourceCreated",
+            await self._client.request(
+                "POST", "/v1/sources", json=fields, tenant=tenant, idempotency_key=idempotency_key
+            ),
         )
 
     async def get(self, source_id: str, /, *, tenant: str | None = None) -> types.SourceShown:
@@ -521,10 +617,22 @@ class AsyncSources(AsyncResource):
         await self._client.request("DELETE", f"/v1/sources/{segment(source_id)}", tenant=tenant)
 
     async def rotate(
-        self, source_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.SourceRotation]
+        self,
+        source_id: str,
+        /,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        **fields: Unpack[types.SourceRotation],
     ) -> types.SourceRotated:
         """Rotate a source's secret."""
         return cast(
             "types.SourceRotated",
-            await self._client.request("POST", f"/v1/sources/{segment(source_id)}/rotate", json=fields, tenant=tenant),
+            await self._client.request(
+                "POST",
+                f"/v1/sources/{segment(source_id)}/rotate",
+                json=fields,
+                tenant=tenant,
+                idempotency_key=idempotency_key,
+            ),
         )

@@ -35,3 +35,16 @@ test("a creation is not repeated on a server that ignores the key", async (t) =>
   await assert.rejects(relay.endpoints.create({ transport: "pull" }), APIConnectionError);
   assert.deepEqual(fetch.mock.calls.map((call) => call.arguments[0].method), ["POST", "GET"]);
 });
+
+test("a failed creation can be repeated with its error's key", async (t) => {
+  const impatient = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.RELAY_TENANT, maxRetries: 0 });
+  const fetch = t.mock.method(globalThis, "fetch", realFetch);
+  let first;
+  fetch.mock.mockImplementationOnce(async (request) => {
+    first = await (await realFetch(request)).json();
+    throw new TypeError("The connection was reset.");
+  });
+  const { idempotencyKey } = await impatient.endpoints.create({ transport: "pull" }).catch((error) => error);
+  assert.equal((await impatient.endpoints.create({ transport: "pull" }, { idempotencyKey })).id, first.id);
+  await assert.rejects(relay.request("GET", "/v1/endpoints", { idempotencyKey }), TypeError);
+});
