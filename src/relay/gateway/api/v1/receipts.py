@@ -276,7 +276,7 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
     return _accepted(await redrive.redrive_delivery(client, delivery_id, key))
 
 
-_CANCEL_ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
+_CANCEL_ERRORS = (*BODY_ERRORS, ErrorCode.INVALID, ErrorCode.UPGRADE_IN_PROGRESS)
 
 
 @router.operation("cancel_receipts", "POST /receipts/cancel", change_events.permission, *_CANCEL_ERRORS)
