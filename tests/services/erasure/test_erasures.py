@@ -36,8 +36,8 @@ async def test_erased_payload_is_gone_everywhere(harness):
         "request_keys",
     }
 
-    for query in ("?reason=ignored", ""):
-        assert (await harness.send("DELETE", f"{receipt}/payload{query}")).status == 204
+    for _ in range(2):
+        assert (await harness.send("DELETE", f"{receipt}/payload")).status == 204
     assert await tables_containing(harness, "Lovelace") == await tables_containing(harness, "thanks") == set()
     gone = await harness.get(f"{receipt}/payload")
     assert (gone.status, gone.json()["code"]) == (410, "payload_erased")

@@ -40,7 +40,8 @@ async def test_a_missing_bus_fails_the_attempt_and_keeps_the_delivery(running, m
 
 
 async def test_a_missing_fifo_queue_shows_its_warning_and_its_error(running, moto):
-    created = add_endpoint(running.gateway, f"sqs://{REGION}/{ACCOUNT}/missing.fifo", aws=moto.credentials)
+    url = f"sqs://{REGION}/{ACCOUNT}/missing.fifo"
+    created = add_endpoint(running.gateway, url, aws=moto.credentials, ordering="none")
     post(running.gateway, PAYLOAD, relay_event_type="order.paid").raise_for_status()
     failed = "select from deliveries where last_error is not null"
     await eventually(lambda: running.fetch(failed), DEADLINE, "a failed attempt")

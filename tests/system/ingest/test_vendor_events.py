@@ -92,7 +92,7 @@ async def test_unwanted_event_is_replayed_shown_and_erased(client, send, receive
     assert (receiver.bodies(), header(arrival, SHOP)) == ([request.body], DOMAIN)
     receipt, delivery = header(arrival, "relay-receipt-id"), header(arrival, "relay-delivery-id")
     assert header(arrival, "relay-query") == QUERY
-    assert client.get(f"/v1/receipts/{receipt}", params={"wait": 25}).json()["query"] == QUERY
+    assert client.get(f"/v1/receipts/{receipt}").json()["query"] == QUERY
     assert DOMAIN in client.get(f"/v1/deliveries/{delivery}").text
     client.delete(f"/v1/receipts/{receipt}/payload").raise_for_status()
     assert DOMAIN not in client.get(f"/v1/deliveries/{delivery}").raise_for_status().text

@@ -1,4 +1,5 @@
 -- The fields and secrets that the last applies set.
+-- Idioms (docs/internals/sql.md): unmerged query.
 
 -- name: get_applied_settings
 -- parameters: tenant

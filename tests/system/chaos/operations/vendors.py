@@ -93,6 +93,8 @@ def rotate_source_secret(world):
 def _set_secret(world, source, secret):
     way = world.deal("source_secret", ("update", "rotate", "apply"))
     world.note(way)
+    if way == "apply":  # After a rotation elsewhere, apply sets only a secret that changed in the file.
+        world.apply({"sources": {source.name: _source_fields(source)}})
     with source.secret.changing(secret):
         if way == "update":
             world.call(None, "PATCH", f"sources/{source.id}", {"secret": secret})
