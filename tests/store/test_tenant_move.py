@@ -171,7 +171,7 @@ async def test_endpoint_that_a_user_also_disabled_stays_out_of_recoveries(source
     endpoint = await source.value("update endpoints set status = 'disabled' where name = 'ledger' returning id")
     await source.endpoints.set_state(TENANT, endpoint, EndpointState.DISABLED)
     await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
-    assert await target.value("select is_confirmed and isempty(rules_versions) from disabled_periods")
+    assert await target.value("select status_cause from endpoints where name = 'ledger'") == "manual"
 
 
 async def deliver(world, count):

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from relay.store.endpoints.excluded import CANCELING
+from relay.domain.endpoints.stops import StopCause, stop_reason
 from tests.released.database.calls import request
 from tests.released.database.scenario import encode
 
@@ -65,7 +65,7 @@ class Cancellations:
         scenario.post("stock.excluded", headers=TENANT)
         scenario.expect(scenario.post("stock.kept", headers=TENANT))
         scenario.call("PATCH", scenario.path("narrowed"), {"event_types": ["stock.kept"]}, TENANT)
-        asyncio.run(self.relay.fetch(_START_CANCELING, "narrowed", CANCELING))
+        asyncio.run(self.relay.fetch(_START_CANCELING, "narrowed", stop_reason("paused", StopCause.CANCELING)))
 
     def _selection(self, event):
         return {"receipt_ids": [self.scenario.receipt(event)["receipt_id"]]}

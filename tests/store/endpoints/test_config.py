@@ -20,6 +20,7 @@ from relay.domain.endpoints.config import (
     SignatureProfile,
     TlsOptions,
 )
+from relay.domain.endpoints.stops import StopCause
 from relay.store.db.errors import NameTaken, WriteRejected
 from tests.store.harness import TENANT, Harness, new_id
 
@@ -186,9 +187,9 @@ async def test_database_rejects_invalid_configuration(harness: Harness, bad: dic
 
 async def test_pause_and_resume(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
-    paused = await harness.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED, "maintenance")
+    paused = await harness.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED, StopCause.IMPORT)
     assert paused is not None
-    assert (paused.state, paused.state_reason) == (EndpointState.PAUSED, "maintenance")
+    assert (paused.state, paused.state_cause) == (EndpointState.PAUSED, StopCause.IMPORT)
     resumed = await harness.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
     assert resumed is not None
     assert (resumed.state, resumed.state_reason) == (EndpointState.ACTIVE, None)

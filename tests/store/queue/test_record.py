@@ -15,6 +15,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, Deliver
 from relay.domain.delivery.outcome import EndpointFeedback
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
 from relay.domain.endpoints.config import EndpointState
+from relay.domain.endpoints.stops import StopCause
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
@@ -306,13 +307,13 @@ async def test_410_does_not_overwrite_pause(harness: Harness) -> None:
     endpoint_id = await harness.add_endpoint()
     await harness.enqueue(1, endpoint_id)
     claimed = await harness.claim_one()
-    await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.PAUSED, "maintenance")
+    await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.PAUSED, StopCause.IMPORT)
     await harness.record(
         attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE)
     )
     endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
-    assert (endpoint.state, endpoint.state_reason) == (EndpointState.PAUSED, "maintenance")
+    assert (endpoint.state, endpoint.state_cause) == (EndpointState.PAUSED, StopCause.IMPORT)
 
 
 async def test_pause_does_not_overwrite_disabled_state(harness: Harness) -> None:

@@ -29,6 +29,7 @@ RETENTION_INTERVAL_SECONDS = 3600.0
 BATCH = 1000
 SUCCESS_BATCH = 500
 REJECTION_BATCH = 100
+ENDPOINT_BATCH = 100
 SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
 """How long an unused secret is kept, so that processes with cached configuration can finish using it."""
@@ -81,7 +82,8 @@ class Pruner:
     async def _apply_retention(self) -> bool:
         """Run the hourly retention steps. Return whether all of them completed without lock contention."""
         completed = True
-        for step in (self._expire_dead_letters, self._prune_history, self._delete_secrets):
+        steps = self._turn_off_abandoned_endpoints, self._expire_dead_letters, self._prune_history, self._delete_secrets
+        for step in steps:
             try:
                 await step()
             except StoreBusy as error:
@@ -89,6 +91,10 @@ class Pruner:
                 self._is_blocked = True
                 self.emit(LoopRetrying(Loop.PRUNER, str(error), INTERVAL_SECONDS))
         return completed
+
+    async def _turn_off_abandoned_endpoints(self) -> None:
+        while count := await self.store.turn_off_abandoned_endpoints(self.windows.dead_days, batch=ENDPOINT_BATCH):
+            self._report_progress(count)
 
     async def _expire_dead_letters(self) -> None:
         while True:

@@ -18,7 +18,6 @@ from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found
 from relay.store.endpoints.excluded import ExcludedCanceler, ExcludedDeliveries, changes_subscription, rule_of
 from relay.store.endpoints.health import MAX_COUNTED, EndpointHealthReader
-from relay.store.recoveries.jobs import RecoveryStore
 from relay.wording.stakes import NONE, Backlog, Count, Delete, Edit, Resume, Rotate, Rules, Stake, Stop, at_stake
 
 EndpointAction = Literal["pause", "disable", "resume", "delete", "rotate"]
@@ -35,19 +34,13 @@ async def get_stakes(ctx: Context, endpoint_id: UUID, action: EndpointAction) ->
     backlog = await _read_backlog(ctx, endpoint)
     if action == "resume":
         is_ordered = endpoint.config.ordering is not Ordering.NONE
-        recovers = is_ordered and await _is_disabled_by_relay(ctx, endpoint)
+        recovers = is_ordered and endpoint.is_disabled_by_relay
         return at_stake(Resume(backlog, is_ordered, recovers))
     if action == "delete":
         return at_stake(Delete(backlog))
     # Pausing a disabled endpoint leaves it disabled.
     state = EndpointState.DISABLED if action == "disable" else endpoint.state
     return at_stake(Stop(_rules(endpoint.config, state), backlog))
-
-
-async def _is_disabled_by_relay(ctx: Context, endpoint: Endpoint) -> bool:
-    if endpoint.state is not EndpointState.DISABLED:
-        return False
-    return not await ctx.deps.store(RecoveryStore).is_disabled_by_user(endpoint.tenant, endpoint.id)
 
 
 async def read_edit(ctx: Context, endpoint: Endpoint, config: EndpointConfig, *, cancels: bool | None) -> Edit:

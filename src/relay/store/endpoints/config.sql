@@ -228,21 +228,21 @@ select e.name, e.tenant, e.id from endpoints e where e.timeout_seconds > $1 and 
 order by e.name limit 10;
 
 -- name: set_endpoint_status
--- parameters: tenant, id, status, reason
+-- parameters: tenant, id, status, cause, reason
 -- index: endpoints_page
 update endpoints e
-set status = $status::text::endpoint_status, status_reason = $reason, revision = e.revision + 1, updated_at = now()
+set status = $status::text::endpoint_status, status_cause = $cause, status_reason = $reason,
+    revision = e.revision + 1, updated_at = now()
 where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: confirm_disabled
 -- parameters: tenant, id
--- index: disabled_periods_open or disabled_periods_pkey
--- Record that a user wants an already disabled endpoint to stay disabled.
--- Requires bump_rules, which separates the events that were skipped before this from later ones.
-update disabled_periods p
-set is_confirmed = true, rules_versions = p.rules_versions * int8range(null, (select v.rules from versions v))
-where p.endpoint_id = $2 and p.enabled_at is null and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
+-- index: endpoints_page
+-- Record that a user wants an already disabled endpoint to stay disabled. Requires bump_rules.
+update endpoints e set status_cause = 'manual'
+where e.tenant = $1 and e.id = $2 and e.removed_at is null
+returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: rotate_secret
 -- parameters: tenant, id, new_secret_id, overlap_seconds, credential, public_key, keeps_oldest

@@ -2,7 +2,7 @@
 
 Undelivered events are waiting, in flight or dead letters. Canceling takes a transaction per page, so the change that
 asks for it sets the endpoint's `canceling_after`. Until the last page clears that, an endpoint that would be active is
-paused with the reason `CANCELING`. The request cancels the first pages, and dispatchers cancel any others.
+paused with the cause `canceling`. The request cancels the first pages, and dispatchers cancel any others.
 """
 
 from __future__ import annotations
@@ -15,7 +15,8 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.endpoints.config import SUBSCRIPTION_FIELDS, Endpoint, EndpointConfig
+from relay.domain.endpoints.config import SUBSCRIPTION_FIELDS, Endpoint, EndpointConfig, EndpointState
+from relay.domain.endpoints.stops import StopCause, stop_reason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule
 from relay.domain.telemetry.events import Loop, ReceiptsClosed, TelemetryEvent
@@ -24,8 +25,6 @@ from relay.store.db.database import Database
 from relay.store.jobs.steps import StepResult
 from relay.store.journal.routing_rules import read_rule
 from relay.store.replays.sender import endpoint_rule, match_page
-
-CANCELING = "canceling excluded events; it resumes by itself"
 
 PAGE_SIZE = 500
 MAX_COUNTED_PAGES = 20
@@ -114,7 +113,7 @@ class ExcludedCanceler:
         if excluded:
             async with self._database.transaction() as connection:
                 closed.update(await _cancel(connection, rule.tenant, excluded))
-        await self._database.execute("advance_cancellation", rule.endpoint_id, job["revision"], after, last, CANCELING)
+        await self._database.execute("advance_cancellation", rule.endpoint_id, job["revision"], after, last)
         events = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
         return StepResult(len(excluded), events, has_new_deliveries=last is None, endpoint_id=rule.endpoint_id)
 
@@ -124,7 +123,8 @@ async def apply_choice(
 ) -> None:
     """Start a cancellation if the user chose one. `cancels` is None if Relay itself changes the endpoint."""
     if cancels:
-        await on(connection).execute("start_cancellation", locked["tenant"], locked["id"], CANCELING)
+        reason = stop_reason(EndpointState.PAUSED, StopCause.CANCELING)
+        await on(connection).execute("start_cancellation", locked["tenant"], locked["id"], reason)
     elif cancels is False and is_new_subscription and locked["canceling_after"] is not None:
         raise StillCanceling
 

@@ -40,6 +40,7 @@ select count(*) from (
 update endpoints e
 set canceling_after = '00000000-0000-0000-0000-000000000000',
     status = case when e.status = 'active' then 'paused' else e.status end,
+    status_cause = case when e.status = 'active' then 'canceling' else e.status_cause end,
     status_reason = case when e.status = 'active' then $reason else e.status_reason end
 where e.tenant = $tenant and e.id = $id and e.removed_at is null;
 
@@ -61,14 +62,15 @@ select e.id as endpoint_id, e.tenant, e.name, e.event_types, e.filter::text, e.c
 from endpoints e where e.id = $1 and e.canceling_after is not null and e.removed_at is null;
 
 -- name: advance_cancellation
--- parameters: endpoint, revision, after, last or null, reason
+-- parameters: endpoint, revision, after, last or null
 -- index: endpoints_pkey or endpoints_canceling
 -- Store a page's end, unless the endpoint has changed since it was read. The last page also ends the pause.
--- A user's own pause has another reason, and so remains.
+-- A user's own pause has another cause, and so remains.
 update endpoints e
 set canceling_after = $last::uuid,
-    status = case when $last is null and e.status_reason = $reason then 'active' else e.status end,
-    status_reason = case when $last is null then nullif(e.status_reason, $reason) else e.status_reason end
+    status = case when $last is null and e.status_cause = 'canceling' then 'active' else e.status end,
+    status_cause = case when $last is null and e.status_cause = 'canceling' then null else e.status_cause end,
+    status_reason = case when $last is null and e.status_cause = 'canceling' then null else e.status_reason end
 where e.id = $endpoint and e.revision = $revision and e.canceling_after = $after;
 
 -- name: lock_excluded_deliveries

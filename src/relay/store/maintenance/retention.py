@@ -119,6 +119,13 @@ class Retention:
         assert row is not None, "expected one row, got none"
         return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
+    async def turn_off_abandoned_endpoints(self, days: float, *, batch: int) -> int:
+        """Turn off up to `batch` endpoints that Relay has had disabled with `skip` for `days`. Return their number."""
+        async with self._database.transaction(self._step_seconds) as connection:
+            await set_lock_timeout(connection)
+            count: int = await on(connection).fetch_value("turn_off_abandoned_endpoints", days, batch)
+        return count
+
     async def drop_day_of_attempts(self, days: float) -> date | None:
         """Drop the oldest daily partition of attempts if its day ended at least `days` days ago, and return its date.
 

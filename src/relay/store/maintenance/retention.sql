@@ -38,6 +38,11 @@ delete from signed_requests i where i.ctid = any (array(
 ))
 returning i.digest;
 
+-- name: turn_off_abandoned_endpoints
+-- parameters: days, batch
+-- index:
+select turn_off_abandoned_endpoints($1, $2);
+
 -- name: expire_dead_letters
 -- parameters: days double precision, batch integer
 -- index: deliveries_dead, receipts_unrouted, deliveries_pkey, receipts_pkey

@@ -10,7 +10,7 @@ select array(
 
 -- name: customer_groups
 -- parameters: organizations text[], window seconds integer[] in ascending order
--- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, disabled_periods_open or disabled_periods_pkey
+-- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
 -- Count each organization's customers by health, last error, and the shortest window that includes their activity.
 select organization.id, ($2::integer[])[customer.windows_passed + 1] as window_seconds, customer.is_failing,
        customer.last_error, count(*) as customers
@@ -37,10 +37,7 @@ cross join lateral (
     ) activity
     where activity.windows_passed < cardinality($2::integer[])
       -- Endpoints that a user has stopped do not count.
-      and (e.status = 'active'
-           or (e.status = 'disabled' and (
-               select p.cause <> 'manual' and not p.is_confirmed from disabled_periods p
-               where p.endpoint_id = e.id and p.enabled_at is null)))
+      and (e.status = 'active' or e.status_cause in ('failing', 'gone'))
     -- A customer is represented by the endpoint that began to fail last, or else by the one that responded last.
     order by e.tenant, is_failing desc, activity.windows_passed
 ) customer

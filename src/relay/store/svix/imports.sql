@@ -20,7 +20,7 @@ limit $limit;
 -- index: endpoints_svix_id, deliveries_to_unscheduled
 -- Return the import records of an application's endpoints from Svix, each with the endpoint's current state.
 select merge_import_record(e.svix_import, jsonb_build_object('id', e.svix_id, 'state', e.status,
-                               'pausedByUser', e.status = 'paused' and e.status_reason is null,
+                               'pausedByUser', e.status = 'paused' and e.status_cause = 'manual',
                                'pausedWithBacklog', (select true from deliveries_to(e.id, 'pending') d
                                                      where e.status = 'paused' order by d.endpoint_id, d.id limit 1)),
                            e.created_at, null)::text

@@ -12,15 +12,10 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.endpoints.config import EndpointState
+from relay.domain.endpoints.stops import StopCause
 from relay.services.context import Context, command, query
 from relay.store.svix.imports import ImportStore, Kind
 from relay.web.problems import ErrorCode, reject
-
-# disabling_cause.sql matches the text of the `DISABLED` reason, and counts such an endpoint as disabled by a user.
-_REASONS = {
-    EndpointState.PAUSED: "its import from Svix is incomplete",
-    EndpointState.DISABLED: "it was deleted or disabled in Svix",
-}
 
 
 @query(Scope.ADMIN)
@@ -42,4 +37,4 @@ async def stop_endpoint(ctx: Context, endpoint_id: UUID, state: EndpointState, *
 
     A disabled endpoint stays disabled, unless `reopen` allows changing it to paused.
     """
-    await ctx.endpoints.set_state(ctx.tenant, endpoint_id, state, _REASONS[state], reopen=reopen)
+    await ctx.endpoints.set_state(ctx.tenant, endpoint_id, state, StopCause.IMPORT, reopen=reopen)

@@ -1,6 +1,6 @@
 -- Disable the given endpoints that are active, and return their events for append_operational_events.
 --
--- `p_reasons` holds each endpoint's `state_reason`, and `p_cause` is the events' `cause`. The caller must have locked
+-- `p_reasons` holds each endpoint's `state_reason`, and `p_cause` is `failing` or `gone`. The caller must have locked
 -- the endpoints' states. expire_deliveries later dead-letters the backlog of an endpoint that skips.
 create or replace function disable_endpoints(p_endpoints uuid[], p_reasons text[], p_cause text) returns jsonb
 language plpgsql as $$
@@ -11,7 +11,7 @@ begin
     perform from endpoints e where e.id = any (p_endpoints) order by e.id for no key update;
     with disabled as (
         update endpoints e
-        set status = 'disabled', status_reason = p_reasons[array_position(p_endpoints, e.id)],
+        set status = 'disabled', status_cause = p_cause, status_reason = p_reasons[array_position(p_endpoints, e.id)],
             revision = e.revision + 1, updated_at = now()
         where e.id = any (p_endpoints) and e.status = 'active' and e.removed_at is null
         returning e.id, e.when_disabled

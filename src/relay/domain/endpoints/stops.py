@@ -1,0 +1,41 @@
+"""Why an endpoint is paused or disabled.
+
+With `when_disabled: skip`, an endpoint that Relay disabled stays subscribed, and its new events become dead letters.
+Any other disabled endpoint with `skip` is *turned off*: it gets no new events until a user resumes it.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+
+class StopCause(StrEnum):
+    """The stored cause. A user who pauses or disables an already disabled endpoint makes it `manual`."""
+
+    MANUAL = "manual"
+    CREATION = "creation"
+    IMPORT = "import"
+    UPGRADE = "upgrade"
+    CANCELING = "canceling"
+    FAILING = "failing"
+    GONE = "gone"
+    ABANDONED = "abandoned"  # Relay had it disabled for as long as it keeps dead letters.
+
+
+FAILURES = (StopCause.FAILING, StopCause.GONE)
+
+# 0.12.0 reads these sentences, so do not reword them. Remove in 0.14.0.
+_REASONS = {
+    ("disabled", StopCause.MANUAL): "a user requested it",
+    ("paused", StopCause.CREATION): "it was created in this state",
+    ("disabled", StopCause.CREATION): "it was created in this state",
+    ("paused", StopCause.IMPORT): "its import from Svix is incomplete",
+    ("disabled", StopCause.IMPORT): "it was deleted or disabled in Svix",
+    ("paused", StopCause.UPGRADE): "the upgrade could not limit it to its source",
+    ("paused", StopCause.CANCELING): "canceling excluded events; it resumes by itself",
+}
+
+
+def stop_reason(state: str, cause: StopCause) -> str | None:
+    """Return the API's `state_reason`. A user's pause has none, and the queue describes failures itself."""
+    return _REASONS.get((state, cause))

@@ -1,0 +1,35 @@
+-- Relay disables a failing endpoint, but keeps it subscribed. With `skip`, every other disabling turns it off.
+-- Idioms (docs/internals/sql.md): batch lookup.
+
+-- Return whether an endpoint is disabled only because it failed. A recovery may enable it.
+create or replace function is_disabled_by_relay(e endpoints) returns boolean language sql immutable as $$
+    select e.status = 'disabled' and e.status_cause in ('failing', 'gone')
+$$;
+
+-- Return whether an endpoint gets no new events until a user resumes it.
+create or replace function is_turned_off(e endpoints) returns boolean language sql immutable as $$
+    select e.status = 'disabled' and e.when_disabled = 'skip' and not is_disabled_by_relay(e)
+$$;
+
+-- Turn off up to `p_batch` endpoints that Relay has had disabled with `skip` for `p_days`, and return their number.
+-- Their oldest dead letters then expire, so they can no longer get everything.
+create or replace function turn_off_abandoned_endpoints(p_days double precision, p_batch integer) returns integer
+language plpgsql as $$
+declare
+    cutoff timestamptz := safe_cutoff(now() - p_days * interval '1 day');
+    overdue uuid[] := array(
+        select p.endpoint_id from disabled_periods p
+        where p.enabled_at is null and p.turned_off_at is null and p.skips and p.disabled_at <= cutoff);
+    abandoned uuid[];
+begin
+    abandoned := array(
+        select e.id from endpoints e
+        where e.id = any (overdue) and e.removed_at is null and e.when_disabled = 'skip' and is_disabled_by_relay(e)
+        order by e.id limit p_batch for no key update skip locked);
+    update endpoints e
+    set status_cause = 'abandoned', status_reason = concat_ws('; ', e.status_reason, 'nobody resumed it, so it was turned off'),
+        revision = e.revision + 1, updated_at = now()
+    where e.id = any (abandoned);
+    perform bump_rules(a.id) from unnest(abandoned) as a (id);
+    return cardinality(abandoned);
+end $$;
