@@ -10,6 +10,7 @@ from relay.extras.svix.api.app import SvixApi
 from relay.store.db import statements
 from relay.store.db.database import Database
 from tests.gateway.api.harness import DEADLINE, JSON, URL, Harness
+from tests.services.failures.disabling import disable
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
 from tests.support.asgi import call
@@ -81,6 +82,13 @@ async def test_event_is_not_routed_again_after_another_customer_adds_an_endpoint
     assert await appends("ada", adas) == ["append_one_event", "append_events"]
     assert await appends("bob", bobs) == ["changed_rules", "append_one_event"]
     assert await appends("ada", adas) == ["append_one_event"]
+
+
+async def test_event_for_a_disabled_endpoint_takes_the_fast_path(harness):
+    await disable(harness, await harness.create(when_disabled="skip"), "gone")
+    await harness.post_event()
+
+    assert await sent_by(harness, harness.post_event()) == ["append_one_event"]
 
 
 async def test_vendor_event_with_a_new_id_costs_only_its_append(harness):

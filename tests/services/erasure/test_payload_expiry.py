@@ -14,6 +14,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from tests.gateway.api.harness import DEADLINE
+from tests.services.failures.disabling import disable
 from tests.services.resending.recoveries import outage, recover
 from tests.services.resending.replays import deliver, finish, start
 from tests.support.database import tables_containing
@@ -164,12 +165,38 @@ async def test_replay_counts_expired_events(harness, organization, fields):
     assert (shown["count"], shown["expired"], await harness.count("deliveries")) == (1, 2, 1)
 
 
-async def test_recovery_sends_the_dead_letter_and_counts_expired_events(harness, organization):
+async def test_skipped_events_expire_with_their_payloads(harness, organization):
     await retain(organization, 600)
-    await outage(harness, skipped=3)
-    assert await sweep(harness, after=600) == 1
+    _, (_, *skipped) = await outage(harness, skipped=3)
+    assert await sweep(harness, after=500) == 4
+    assert await sweep(harness, after=100) == 1
+
+    for event in skipped:
+        assert (await harness.get(f"/v1/receipts/{event['receipt_id']}")).json()["outcome"] == "expired"
     shown = await recover(harness)
     assert (shown["redriven"], shown["replayed"], shown["expired"]) == (1, 0, 3)
+
+
+async def test_backlog_that_a_disabling_ended_keeps_its_payloads(harness, organization):
+    await retain(organization, 600)
+    endpoint = await harness.create(when_disabled="skip")
+    await harness.post_batch(2)
+    await disable(harness, endpoint, "gone")
+
+    assert await sweep(harness, after=600) == 3
+
+
+async def test_skipped_event_expires_while_another_endpoint_holds_its_payload(harness, organization):
+    await retain(organization, 600)
+    await disable(harness, await harness.create(when_disabled="skip"), "gone")
+    await harness.create()
+    event = await harness.post_event()
+
+    assert await sweep(harness, after=600) == 2
+    receipt = (await harness.get(f"/v1/receipts/{event['receipt_id']}")).json()
+    assert sorted(each["state"] for each in receipt["deliveries"]) == ["discarded", "pending"]
+    await deliver(harness)
+    assert await sweep(harness) == 1
 
 
 @pytest.mark.parametrize("skew", [-7200, 7200])

@@ -50,6 +50,7 @@ UNFENCED_WRITES = {
     "queue_behind_live": "changes only deliveries that its transaction queued",
     "mark_replayed": "changes only deliveries that its transaction queued",
     "insert_routed_deliveries": "creates deliveries for unrouted events",
+    "insert_skipped_deliveries": "creates dead letters for events that had no delivery",
     "send_delivery_now": "changes only a pending delivery",
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",

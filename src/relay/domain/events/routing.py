@@ -96,7 +96,7 @@ class Rule:
 
     A vendor's event needs a rule that names the vendor: see `names_vendor`.
 
-    `consumer` is the endpoint's name.
+    `consumer` is the endpoint's name. If it `skips`, it is disabled, and its deliveries are stored as dead letters.
     """
 
     endpoint_id: UUID
@@ -108,6 +108,7 @@ class Rule:
     source: str | None = None
     filters_source: bool = False
     wildcard_sources: tuple[str, ...] = ()
+    skips: bool = False
 
     @property
     def is_conditional(self) -> bool:

@@ -34,6 +34,7 @@ _MAX_APPLIED_AT_ONCE = 64
 """More candidates than this wait for `narrowed_to`, which takes turns with other tasks."""
 
 _ENDPOINT, _IS_CONDITIONAL = attrgetter("endpoint_id"), attrgetter("is_conditional")
+_NONE_SKIPPING = frozenset[UUID]()  # Most routes share it, because even an empty set takes 200 bytes.
 
 
 class EventRoute(Struct, frozen=True):
@@ -52,16 +53,20 @@ class EventRoute(Struct, frozen=True):
     # These describe all of the type's subscribers, including any that have been ruled out.
     is_conditional: bool = False
     has_channels: bool = False
+    skipping: frozenset[UUID] = _NONE_SKIPPING
 
     @classmethod
     def to(cls, rules: tuple[Rule, ...]) -> EventRoute:
         """Return the route to the endpoints of `rules`."""
         endpoints, targets = tuple(map(_ENDPOINT, rules)), tuple(map(responses.target, rules))
+        skipping = frozenset(rule.endpoint_id for rule in rules if rule.skips) or _NONE_SKIPPING
         if not any(map(_IS_CONDITIONAL, rules)):
-            return cls(endpoints, targets)
+            return cls(endpoints, targets, skipping=skipping)
         index = RuleIndex(rules) if len(rules) > _MAX_UNINDEXED else None
         has_channels = any(rule.channels for rule in rules)
-        return cls(endpoints, targets, rules, index=index, is_conditional=True, has_channels=has_channels)
+        return cls(
+            endpoints, targets, rules, index=index, is_conditional=True, has_channels=has_channels, skipping=skipping
+        )
 
     def looked_up(self, envelope: Envelope) -> EventRoute:
         """Return the route without the endpoints that the index rules out. Apply the others' rules if that is quick."""
@@ -92,7 +97,15 @@ class EventRoute(Struct, frozen=True):
     ) -> EventRoute:
         endpoints = tuple([self.endpoints[position] for position in positions])
         targets = tuple([self.targets[position] for position in positions])
-        return EventRoute(endpoints, targets, rules, undecided, is_conditional=True, has_channels=self.has_channels)
+        return EventRoute(
+            endpoints,
+            targets,
+            rules,
+            undecided,
+            is_conditional=True,
+            has_channels=self.has_channels,
+            skipping=self.skipping,
+        )
 
 
 def _filter_input(envelope: Envelope) -> FilterInput:

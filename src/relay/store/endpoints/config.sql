@@ -286,7 +286,8 @@ where e.id = any ($1::uuid[]);
 -- parameters: after id, limit
 -- index: endpoints_pkey
 -- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
-select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text, e.channels, e.source, e.wildcard_sources
+select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text, e.channels, e.source, e.wildcard_sources,
+       skips(e)
 from endpoints e
 where e.id > $1 order by e.id limit $2;
 
@@ -319,11 +320,11 @@ select n.rules, n.credentials, n.schemas, n.mark, n.credentials_mark, n.is_compl
        end::text as tenants,
        case when n.is_complete then (
            select jsonb_agg(jsonb_build_array(
-               e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels, e.source, e.wildcard_sources))
+               e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels, e.source, e.wildcard_sources, e.skips))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $known_rules) c
            cross join lateral (
                select e0.id, e0.tenant, e0.name, e0.filter, e0.channels, e0.source, e0.wildcard_sources,
-                      active_patterns(e0) as patterns
+                      active_patterns(e0) as patterns, skips(e0)
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e
        )::text end as changes

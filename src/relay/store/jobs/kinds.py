@@ -114,6 +114,15 @@ ORDER_CHANGES = JobKind(
     unfinished="true",
     turn="j.tenant",
 )
+SKIP_CONVERSIONS = JobKind(
+    "conversion of skipped events",
+    Loop.REPLAYER,
+    "skip_conversions",
+    index="skip_conversions_of_tenant",
+    order="j.tenant, j.next_step_at",
+    unfinished="true",
+    turn="j.tenant",
+)
 ERASURES = JobKind(
     "erasure",
     Loop.ERASER,
@@ -135,7 +144,7 @@ DELETIONS = JobKind(
     due="due_at",
 )
 
-KINDS = (REPLAYS, RECOVERIES, RECOVERY_TASKS, BULK_JOBS, ORDER_CHANGES, ERASURES, DELETIONS)
+KINDS = (REPLAYS, RECOVERIES, RECOVERY_TASKS, BULK_JOBS, ORDER_CHANGES, SKIP_CONVERSIONS, ERASURES, DELETIONS)
 
 _GROUPS = {
     "job": KINDS,

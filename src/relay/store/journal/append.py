@@ -64,7 +64,8 @@ class NewEvent:
     """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs.
 
     An event without deliveries is normally a dead letter. `is_unwanted` marks the exceptions: filters rejected the
-    event, or a vendor sent it. The deliveries in `unfilterable` are stored as dead letters.
+    event, or a vendor sent it. The deliveries in `unfilterable` are stored as dead letters. So are those to
+    the endpoints in `skipping`, which are disabled with `skip`.
     """
 
     envelope: Envelope
@@ -73,6 +74,7 @@ class NewEvent:
     fan_out: tuple[tuple[UUID, UUID], ...]
     is_unwanted: bool = False
     unfilterable: tuple[UUID, ...] = ()
+    skipping: tuple[UUID, ...] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -445,6 +447,7 @@ def _one_event_arguments(event: NewEvent, customers: Sequence[Customer]) -> dict
         "retention": event.envelope.payload_retention_seconds,
         "deliveries": deliveries,
         "endpoints": endpoints,
+        "skipping": event.skipping,
         "customer": customer.id if customer else None,
         "customer_uid": customer.uid if customer else None,
         "key": key.key if key else None,

@@ -27,7 +27,7 @@ from append_event_batch(
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
 --             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
 --             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null,
---             is_schema_pinned, lock_timeout or null
+--             is_schema_pinned, skipping or null, lock_timeout or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- A cheaper form of append_events for the usual batch at light load: one new event that has deliveries. If anything
 -- else needs handling (outdated caches, a rate limit, an ordered or delayed endpoint, a used key), write nothing and
@@ -35,8 +35,10 @@ from append_event_batch(
 /* append_events, one event */
 -- include: start_one_event
 , delivery as (
-    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
-    select unnest($deliveries::uuid[]), $receipt, unnest($endpoints), $tenant, $day, now() from head
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, dead_at, dead_reason, last_error)
+    select n.id, $receipt, n.endpoint_id, $tenant, $day, now(), state.*
+    from (select unnest($deliveries::uuid[]) as id, unnest($endpoints) as endpoint_id from head) n
+    cross join initial_state(n.endpoint_id = any ($skipping::uuid[])) state
 )
 -- include: insert_one_event
 returning number, case when $quorum then wal_position() end as lsn_before,
@@ -47,7 +49,7 @@ returning number, case when $quorum then wal_position() end as lsn_before,
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
 --             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
 --             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null,
---             is_schema_pinned, lock_timeout or null, busy, windows, shares, token, lease_seconds
+--             is_schema_pinned, skipping or null, lock_timeout or null, busy, windows, shares, token, lease_seconds
 -- index: endpoints_pkey, endpoint_state_pkey, deliveries_pending
 -- Like append_one_event, but insert a delivery with a lease if claim_unblocked would take it next. An event that has to
 -- wait for standbys gets no leases. Return a row for each lease, or one row with a null `id`.
@@ -77,12 +79,14 @@ returning number, case when $quorum then wal_position() end as lsn_before,
     -- include: spend_tokens
 ), delivery as (
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, lease_token, lease_until,
-                            claimed_at, attempts, generation_attempts, generation_started_at)
+                            claimed_at, attempts, generation_attempts, generation_started_at, dead_at, dead_reason, last_error)
     select n.id, $receipt, n.endpoint_id, $tenant, $day, now(),
-           case when p.claimed_count = 1 then 'in_flight' else 'pending' end::delivery_status,
+           case when p.claimed_count = 1 then 'in_flight' else state.status end,
            case when p.claimed_count = 1 then $token::uuid end, p.leased_at + $lease_seconds * interval '1 second',
-           p.leased_at, coalesce(p.claimed_count, 0), coalesce(p.claimed_count, 0), p.leased_at
+           p.leased_at, coalesce(p.claimed_count, 0), coalesce(p.claimed_count, 0), p.leased_at,
+           state.dead_at, state.dead_reason, state.last_error
     from head, unnest($deliveries::uuid[], $endpoints) as n (id, endpoint_id)
+    cross join initial_state(n.endpoint_id = any ($skipping::uuid[])) state
     left join picked p on p.endpoint_id = n.endpoint_id
     returning id, receipt_id, endpoint_id, attempts, generation, generation_attempts, claimed_at, internal_failures,
               cut_short_tries

@@ -56,7 +56,7 @@ async def snapshot(
     return found
 
 
-def read_rule(
+def read_rule(  # noqa: PLR0913, PLR0917 - one argument for each column
     endpoint: UUID,
     name: str,
     tenant: str,
@@ -65,8 +65,9 @@ def read_rule(
     channels: Sequence[str],
     source: str | None,
     wildcard_sources: Sequence[str],
+    skips: bool = False,
 ) -> Rule:
-    """Build a routing rule from the columns of an endpoint, or of a skipped subscription."""
+    """Build a routing rule from the columns of an endpoint."""
     filters_source = False
     if source is not None and filter_text is not None:
         filters_source = filtered_source(json.loads(filter_text)) == source
@@ -80,6 +81,7 @@ def read_rule(
         source,
         filters_source,
         tuple(wildcard_sources),
+        skips,
     )
 
 
@@ -118,13 +120,13 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
         return None
     changed, removed = [], []
     for change in _CHANGES.decode(row["changes"] or "[]"):
-        id_text, tenant, name, patterns, filter_text, channels, source, vendors = change
+        id_text, tenant, name, patterns, filter_text, channels, source, vendors, skips = change
         # This is asyncpg's UUID subclass, which queries also return. Each event hashes and encodes it, which runs in C.
         endpoint = pgproto.UUID(id_text)
         if patterns is None:  # The endpoint no longer has a rule.
             removed.append((tenant, endpoint))
         else:
-            changed.append(read_rule(endpoint, name, tenant, patterns, filter_text, channels, source, vendors))
+            changed.append(read_rule(endpoint, name, tenant, patterns, filter_text, channels, source, vendors, skips))
     rules = known.rules.with_changes(row["rules"], changed, removed)
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = _with_tenants(known.partitions, row["tenants"])
@@ -136,8 +138,8 @@ def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> Share
     return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 
-# Each change is (endpoint ID, tenant, name, event type patterns, filter, channels, source, wildcard sources).
+# Each change is (endpoint ID, tenant, name, event type patterns, filter, channels, source, wildcard sources, skips).
 _CHANGES = msgspec.json.Decoder(
-    list[tuple[str, str, str, tuple[str, ...] | None, str | None, list[str], str | None, list[str]]]
+    list[tuple[str, str, str, tuple[str, ...] | None, str | None, list[str], str | None, list[str], bool]]
 )
 _TENANTS = msgspec.json.Decoder(dict[str, int | None])

@@ -1,6 +1,6 @@
--- An event that skips an endpoint is a dead letter. This must be the last migration: gateways must reload their rules
--- in the transaction that installs `active_patterns`.
--- functions: bump_rules
+-- An event that skips an endpoint is a dead letter. Queue the conversion of the events that were skipped until now.
+-- Gateways must reload their rules in the transaction that installs `active_patterns`.
+-- functions: is_disabled_by_relay, is_turned_off, active_patterns, bump_rules
 
 select lock_alone(array['endpoints'::regclass, 'disabled_periods'::regclass]);
 
@@ -9,14 +9,32 @@ drop trigger endpoints_copied_subscriptions on endpoints;
 drop function record_skipped_subscription();
 delete from schema_functions where name = 'record_skipped_subscription';
 
-alter table disabled_periods add column converted_until uuid;
-create index disabled_periods_converting on disabled_periods (endpoint_id) where converted_until is not null;
+create table skip_conversions (
+    id bigint generated always as identity primary key,
+    tenant text not null,
+    endpoint_id uuid not null,
+    versions int8range not null,
+    since timestamptz not null,
+    until timestamptz not null,
+    reached uuid not null default '00000000-0000-0000-0000-000000000000',
+    next_step_at timestamptz not null default now(),
+    failures integer not null default 0,
+    last_error text
+);
+create index skip_conversions_of_endpoint on skip_conversions (endpoint_id);
+create index skip_conversions_of_tenant on skip_conversions (tenant, next_step_at);
+
+create statistics skip_conversions_fence on (passes_upgrade_fence()) from skip_conversions;
+alter statistics skip_conversions_fence set statistics 0;
 
 select bump_rules(p.endpoint_id) from disabled_periods p where p.enabled_at is null and p.skips;
+
 update skipped_subscriptions k set until_version = (select v.rules from versions v) where k.until_version is null;
--- What an endpoint that is still turned off has skipped stays available by period.
-update disabled_periods p
-set converted_until = '00000000-0000-0000-0000-000000000000',
-    missing_versions = case when p.enabled_at is not null then p.missing_versions when p.cause = 'manual' then 'empty'
-                            else p.missing_versions * p.rules_versions * int8range(null, (select v.rules from versions v)) end
-where p.skips and not isempty(p.missing_versions);
+update disabled_periods p set missing_versions = p.missing_versions * int8range(null, (select v.rules from versions v))
+where p.enabled_at is null and p.skips;
+
+-- `missing_versions` leaves out the dismissed events, and `rules_versions` ends when a user confirmed the disabling.
+insert into skip_conversions (tenant, endpoint_id, versions, since, until)
+select e.tenant, e.id, p.missing_versions * p.rules_versions, p.disabled_at, coalesce(p.enabled_at, clock_timestamp())
+from disabled_periods p join endpoints e on e.id = p.endpoint_id
+where p.skips and p.cause <> 'manual' and p.missing_versions && p.rules_versions and e.removed_at is null;

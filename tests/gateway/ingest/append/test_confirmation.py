@@ -79,6 +79,22 @@ async def test_unconfirmed_event_is_rejected_and_voided(harness: Harness, cluste
     assert await statuses(harness) == [("void", True)]
 
 
+async def test_unconfirmed_event_for_a_disabled_endpoint_leaves_no_dead_letter(
+    harness: Harness, cluster: Cluster
+) -> None:
+    endpoint = await harness.subscribe()
+    await harness.sql("update endpoints set when_disabled = 'skip'")
+    await harness.sql("select disable_endpoints(array[$1::uuid], '{it returned 410}', 'gone')", endpoint)
+    assert (await harness.post(event("confirmed"))).status == 202
+    cluster.freeze()
+
+    reply = await post_without_quorum(harness, KEY)
+
+    assert (reply.status, reply.code) == (503, "journal_quorum")
+    assert sorted(await statuses(harness)) == [("dead", False), ("void", True)]
+    assert [row["skipped"] for row in await harness.sql("select * from missing_events($1, 10)", endpoint)] == [1]
+
+
 async def post_split_batch(harness: Harness, monkeypatch: pytest.MonkeyPatch, atomic: str) -> Reply:
     """Post four events, which take two appends."""
     for name in ("MAX_ROWS", "MAX_BATCH_ROWS"):

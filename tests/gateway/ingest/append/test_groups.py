@@ -82,6 +82,17 @@ def take(queue: SubmissionQueue, snapshot: RoutingTable, **options: bool) -> App
     return asyncio.run(build_group(selection, snapshot, Durability(1, 1), real_runtime()))
 
 
+def test_no_dispatcher_is_woken_for_an_endpoint_that_skips() -> None:
+    healthy = Rule(new_id(), "healthy", TENANT, ("*",))
+    disabled = Rule(new_id(), "disabled", TENANT, ("*",), skips=True)
+    snapshot = RoutingSnapshot(Versions(1, 1, 1), RuleSet(1, [healthy, disabled]), {TENANT: 6})
+
+    (member,) = take(queue_of([submission()]), RoutingTable(snapshot, SchemaCatalog(1))).members
+
+    assert len(member.event.fan_out) == 2
+    assert member.endpoints == (healthy.endpoint_id,)
+
+
 def test_request_is_large_if_it_alone_exceeds_an_append() -> None:
     snapshot, half = routes(*["*"] * (MAX_ROWS // 2)), submission(body=b"x" * (MAX_BYTES // 2))
     assert [is_large(snapshot, [submission()] * count) for count in (2, 3)] == [False, True]

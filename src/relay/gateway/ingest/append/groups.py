@@ -75,6 +75,7 @@ class Unfilterable(Exception):
 class GroupMember(Struct, frozen=True):
     """One event in an append.
 
+    `endpoints` are those with a pending delivery.
     `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
     requests with the same idempotency key, in arrival order. `lacks_channels` means that an application's event has no
     channels and reached no endpoint, although an endpoint that requires channels subscribes to its type.
@@ -402,8 +403,10 @@ def _build_member(
     if route.undecided:
         undecided = {rule.endpoint_id for rule in route.undecided}
         event.unfilterable = tuple(delivery for delivery, endpoint in fan_out if endpoint in undecided)
+    queued = route.endpoints
+    if route.skipping and not submission.is_source_test:
+        event.skipping = tuple(endpoint for endpoint in route.endpoints if endpoint in route.skipping)
+        queued = tuple(endpoint for endpoint in route.endpoints if endpoint not in route.skipping)
     may_lack_channels = not (fan_out or envelope.channels or is_from_vendor or submission.is_source_test)
     lacks_channels = may_lack_channels and routed.route.has_channels
-    return GroupMember(
-        submission, event, route.endpoints, head, tail, routed.followers, lacks_channels, route.undecided
-    )
+    return GroupMember(submission, event, queued, head, tail, routed.followers, lacks_channels, route.undecided)

@@ -65,7 +65,8 @@ language sql immutable as $$
         ('series_marks',          'unused', null,     'endpoint', 'stay',    null),
         -- Endpoint history, notifications and limits
         ('disabled_periods',      'latest', null,     'endpoint', 'restart', null),
-        ('skipped_subscriptions', 'unused', null,     'endpoint', 'restart', null),
+        ('skipped_subscriptions', null,     null,     'endpoint', 'stay',    null),
+        ('skip_conversions',      'unused', null,     'endpoint', 'stay',    null),
         ('shared_limit_turns',    'unused', null,     'last',     'stay',    null),
         ('rule_changes',          'latest', null,     'keep',     'stay',    null),
         ('email_recipients',      'unused', null,     'last',     'replace', null),

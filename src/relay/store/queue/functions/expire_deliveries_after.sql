@@ -81,8 +81,9 @@ begin
         endpoint_id := endpoint.id;
         consumer := endpoint.name;
         is_customer := is_customer(endpoint.tenant);
-        -- A source's test has been discarded by now, so it is no dead letter.
-        deliveries := (select count(*) - count(d.discarded_at) from deliveries d where d.id = any (expired));
+        -- A test has been discarded by now, so it is no dead letter. A skipped event is never reported.
+        deliveries := (select count(*) filter (where d.discarded_at is null and not is_skipped(d))
+                       from deliveries d where d.id = any (expired));
         remaining := remaining - cardinality(expired);
         continue when deliveries = 0;
         return next;

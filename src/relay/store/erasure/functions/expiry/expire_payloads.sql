@@ -3,7 +3,7 @@
 -- Return the last tenant that had its turn, or null if there was none. The decision is made under the events' locks, so
 -- a concurrent re-drive either reopens the receipt first or finds the payload gone. Concurrent calls skip each other's
 -- rows.
--- Idioms (docs/internals/sql.md): range match, index order, skip scan.
+-- Idioms (docs/internals/sql.md): range match, index order, skip scan, hidden filter.
 create or replace function expire_payloads(p_after text, p_batch integer) returns text language plpgsql as $$
 declare
     last_tenant text := p_after;
@@ -30,6 +30,7 @@ begin
     select max(x.tenant) into last_tenant from payload_expiries x where x.receipt_id = any (batch);
 
     locked := try_lock_events(batch);
+    perform expire_skipped(array_agg(p.receipt_id)) from payload_deadlines(locked) p where p.is_open and p.expires_at <= now();
     select coalesce(array_agg(p.receipt_id) filter (where not p.is_open), '{}'),
            array_agg(p.receipt_id) filter (where p.is_open)
     into expired, held from payload_deadlines(locked) p where p.expires_at <= now();
@@ -43,4 +44,19 @@ begin
     update payload_expiries x set due_at = now() + interval '1 second' where x.receipt_id = any (batch);
     perform schedule_payloads(locked);  -- Their retention may have grown.
     return last_tenant;
+end $$;
+
+-- Expire the skipped deliveries of locked events. Unlike other dead letters, they do not hold a payload.
+create or replace function expire_skipped(p_receipts uuid[]) returns void language plpgsql strict as $$
+declare
+    delivery_ids constant uuid[] := deliveries_of(p_receipts);
+    receipt_ids uuid[];
+begin
+    with expired as (
+        update deliveries d set discarded_at = now()
+        where d.id = any (delivery_ids) and (d.discarded_at is null and is_skipped(d)) is true
+        returning d.receipt_id
+    )
+    select array_agg(x.receipt_id) into receipt_ids from expired x;
+    perform count_expired(receipt_ids);
 end $$;

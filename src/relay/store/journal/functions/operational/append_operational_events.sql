@@ -23,7 +23,7 @@ declare
 begin
     for event in
         select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid, o.id as owner, s.subscribers,
-               -- A recovery finds skipped events by the version that routed them, and waits for readers of `versions`.
+               -- A recovery waits for the readers of `versions`, which may still store a skipped event.
                (select v.rules from versions v) as rules_version
         from jsonb_array_elements(events) with ordinality as n (fields, ordinal)
         -- Force lookups by key, regardless of the planner's row estimate.

@@ -30,13 +30,17 @@ begin
         returning u.count <= 10 into is_urgent;
     end if;
 
-    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for)
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, scheduled_for,
+                            status, dead_at, dead_reason, last_error)
     select (left(receipt, 24) || lpad(to_hex(s.ordinal), 8, '0'))::uuid, receipt::uuid, s.id, p_tenant, event_day,
-           coalesce(w.scheduled_for, case when is_urgent then front_of_queue(s.id) else now() end), w.scheduled_for
+           coalesce(w.scheduled_for, case when is_urgent then front_of_queue(s.id) else now() end), w.scheduled_for,
+           state.*
     from unnest(p_subscribers) with ordinality as s (id, ordinal)
     left join lateral (
-        select wait_ends_at(now(), e.delay_seconds, null) as scheduled_for from endpoints e where e.id = s.id offset 0
-    ) w on true;
+        select wait_ends_at(now(), e.delay_seconds, null) as scheduled_for, skips(e)
+        from endpoints e where e.id = s.id offset 0
+    ) w on true
+    cross join initial_state(w.skips) state;
 
     insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
     values (receipt::uuid, p_tenant, event_day, 'evt_' || receipt, p_type, p_rules, cardinality(p_subscribers));

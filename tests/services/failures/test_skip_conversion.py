@@ -1,0 +1,81 @@
+"""Convert the events that were skipped without a delivery. In test_upgrade_skips.py, the real release stores them."""
+
+import os
+
+import pytest
+
+from relay.store.jobs.steps import StepFailed
+from relay.store.upgrade.skips import SkipConversionSteps
+from tests.gateway.api.harness import ENDPOINTS
+from tests.services.failures.disabling import disable
+
+OLD_FORM = """
+with skipped as (
+    delete from deliveries d where d.dead_reason = 'endpoint_disabled' returning d.receipt_id
+), closed as (
+    update receipts set expected = 0, outcome = 'no_subscribers', closed_at = now()
+    where id in (select receipt_id from skipped)
+), periods as (
+    update disabled_periods set missing_versions = rules_versions returning *
+), subscriptions as (
+    insert into skipped_subscriptions (endpoint_id, tenant, from_version, event_types, channels)
+    select e.id, e.tenant, 0, e.event_types, e.channels from endpoints e
+)
+insert into skip_conversions (tenant, endpoint_id, versions, since, until)
+select e.tenant, e.id, p.rules_versions, p.disabled_at, now() from periods p join endpoints e on e.id = p.endpoint_id
+"""
+
+
+async def skip_in_old_form(harness, count):
+    endpoint = await harness.create(when_disabled="skip", event_types=["invoice.paid"])
+    await disable(harness, endpoint, "gone")
+    await harness.post_batch(100, "other.type")
+    events = await harness.post_batch(count)
+    await harness.sql(OLD_FORM)
+    return f"{ENDPOINTS}/{endpoint['id']}", events
+
+
+async def convert(harness):
+    steps = SkipConversionSteps(harness.database, os.urandom, batch=2)
+    while await steps.take_step():
+        pass
+
+
+async def skipped(harness, path):
+    return (await harness.get(f"{path}/health")).json()["skipped"]
+
+
+async def test_each_event_gets_one_dead_letter_that_is_as_old_as_the_event(harness):
+    path, events = await skip_in_old_form(harness, 5)
+    await harness.send("DELETE", f"/v1/receipts/{events[0]['receipt_id']}/payload")
+
+    await convert(harness)
+
+    assert await skipped(harness, path) == 4
+    assert await harness.count("deliveries d join journal j using (receipt_id) where d.dead_at = j.committed_at") == 4
+    assert await harness.count("receipts where outcome is null and expected = 1") == 5
+    assert await harness.count("skip_conversions") == 0
+
+
+async def test_dismissal_by_the_previous_release_ends_the_conversion(harness):
+    path, _ = await skip_in_old_form(harness, 2)
+    await harness.sql("update disabled_periods set missing_versions = 'empty'")
+
+    await convert(harness)
+
+    assert (await skipped(harness, path), await harness.count("skip_conversions")) == (0, 0)
+
+
+async def test_failing_conversion_holds_up_no_other(harness):
+    path, _ = await skip_in_old_form(harness, 2)
+    await harness.sql(
+        "insert into skip_conversions (tenant, endpoint_id, versions, since, until, next_step_at)"
+        " select tenant, endpoint_id, versions, '-infinity', until, '2020-01-01' from skip_conversions"
+    )
+
+    with pytest.raises(StepFailed):
+        await convert(harness)
+    await harness.sql("update skip_conversions set next_step_at = 'infinity' where failures > 0")
+    await convert(harness)
+
+    assert (await skipped(harness, path), await harness.count("skip_conversions")) == (2, 1)
