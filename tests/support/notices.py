@@ -9,7 +9,7 @@ from relay.store.maintenance.retention import DEFAULT_RETENTION
 
 _TIMES = {
     "endpoint_state": "failing_since first_failed_at last_failed_at outage_since opened_at",
-    "disabled_periods": "disabled_at",
+    "disabled_periods": "disabled_at turned_off_at",
     "deliveries": "dead_at generation_started_at claimed_at",
     "receipts": "unrouted_at",
     "channel_checks": "checked_at",

@@ -71,9 +71,13 @@ class Backlog:
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """The settings that decide what happens to waiting events. `skips` means that it is disabled with `skip`."""
+    """The settings that decide what happens to waiting events. `skips` means that it is disabled with `skip`.
+
+    That turns it off, unless it `is_disabled_by_relay`.
+    """
 
     skips: bool = False
+    is_disabled_by_relay: bool = False
     max_age_seconds: float | None = None
     latest_only: bool = False
     delay_seconds: float | None = None
@@ -190,7 +194,7 @@ def _stopping(rules: Rules, backlog: Backlog) -> Iterator[Stake]:
             "in_flight", f"{backlog.in_flight.of('attempt')} in progress will finish.", backlog.in_flight, False
         )
     if rules.skips:
-        yield from _skipping(backlog)
+        yield from _skipping(rules, backlog)
         return
     waiting = backlog.waiting
     held = f"{waiting.of('waiting event')} and all new events" if waiting else "New events"
@@ -219,14 +223,17 @@ def _resuming(resume: Resume) -> Iterator[Stake]:
         yield Stake("missing", text, missing)
 
 
-def _skipping(backlog: Backlog) -> Iterator[Stake]:
+def _skipping(rules: Rules, backlog: Backlog) -> Iterator[Stake]:
     if backlog.pending:
         yield Stake("failed", f"{backlog.pending.of('waiting event')} will fail now.", backlog.pending)
     if backlog.scheduled:
         text = f"{backlog.scheduled.of('scheduled event')} will fail if the endpoint is still disabled when due."
         yield Stake("failed_when_due", text, backlog.scheduled)
-    text = "New events will skip the endpoint while it is disabled. To send them later, recover it."
-    yield Stake("skipping", text, is_warning=False)
+    if rules.is_disabled_by_relay:
+        yield Stake("skipping", "New events will skip the endpoint. A recovery sends them.", is_warning=False)
+        return
+    text = "The endpoint will be turned off. It gets no new events, and they do not count as missing."
+    yield Stake("turned_off", f"{text} To keep them, pause it while it is active instead.")
 
 
 def _editing(edit: Edit) -> Iterator[Stake]:
@@ -234,7 +241,7 @@ def _editing(edit: Edit) -> Iterator[Stake]:
     if edit.excluded:
         yield _excluding(edit.excluded, cancels=edit.cancels)
     if after.skips and not before.skips:
-        yield from _skipping(edit.backlog)
+        yield from _skipping(after, edit.backlog)
     elif edit.too_old and after.max_age_seconds:
         age = exact_duration(after.max_age_seconds)
         yield Stake("failed", f"{edit.too_old.of('waiting event')} older than {age} will fail now.", edit.too_old)

@@ -9,8 +9,9 @@ import pytest
 
 from relay.store.recoveries.left_behind import MAX_EVENTS
 from tests.cli.conftest import Shell
+from tests.services.failures.disabling import act
 from tests.services.ordering.ordered_events import drain
-from tests.services.resending.recoveries import ordered_outage, outage, step
+from tests.services.resending.recoveries import ordered_outage, outage, recover, state, step
 from tests.services.resending.replays import pending
 from tests.support.asgi import served
 from tests.support.failing import exhaust, fail, succeed, sweep
@@ -22,11 +23,14 @@ class Operator:
     def __init__(self, harness, shell):
         self.harness = harness
         self.shell = shell
+        self.counted = None  # The number with which the last offer began.
 
     async def run(self, line):
         """Run a command, and return the commands in its warnings."""
         done = await asyncio.to_thread(self.shell.run, *shlex.split(line))
         assert done.returncode == 0, done.stderr
+        if counted := re.search(r"Warning: (\d+) event", done.stderr.decode()):
+            self.counted = int(counted[1])
         return re.findall(r"Warning: .*`relay ([^`]+)`", done.stderr.decode())
 
     async def preview(self, line):
@@ -38,15 +42,13 @@ class Operator:
         (command,) = re.findall(r"`relay (recover [^`]+)`", done.stderr.decode())
         return command
 
-    async def follow(self, line, *, previews=True):
+    async def follow(self, line):
         """Run a command, then those that it prints, and so on. Return "preview" or the first word of each."""
         followed = []
         for printed in await self.run(line):
             command = printed
             if "--dry-run" in printed:
                 followed.append("preview")
-                if not previews:
-                    continue
                 command = await self.preview(printed)
             is_job = command.startswith("recover")
             followed += [command.split()[0], *await self.follow(f"{command} --no-wait" if is_job else command)]
@@ -77,8 +79,8 @@ async def post_alone(harness, *arguments, **headers):
     [
         ("failing", "resume", ["recover"]),
         ("gone", f"update --url {NEW_URL}", ["recover"]),
-        ("manual", "resume", ["recover"]),
-        ("manual", f"update --url {NEW_URL}", ["endpoints", "recover"]),
+        ("manual", "resume", ["recover", "recover"]),
+        ("manual", f"update --url {NEW_URL}", ["endpoints", "recover", "recover"]),
     ],
 )
 async def test_disabled_endpoint_gets_what_it_missed(harness, operator, cause, repair, expected):
@@ -110,78 +112,112 @@ async def test_failed_and_unsubscribed_events_keep_their_order(harness, operator
     await harness.sql("select from advance_order_keys(100, '')")
     await exhaust(harness)
     followed = await operator.follow(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
-    assert followed == ["preview", "recover", "recover"]
+    assert followed == ["recover", "recover"]
     assert await drain(harness) == [event["event_id"] for event in events]
 
 
 @pytest.mark.parametrize(
-    ("steps", "sent", "previewed"),
+    ("steps", "offered"),
     [
-        (["update --type a --type b"], "", "b0"),
-        ([f"update --type b --url {NEW_URL}"], "", "b0"),
-        (["update --type a --type b", "update --type x --type b", "update --type b --type a"], "a2", "b0"),
-        (["update --type x", "update --rate 5", "update --type y", f"update --type a --url {NEW_URL}"], "a1 a2 a3", ""),
-        (["update --type x", "update --type a"] * 2, "a3", "a1"),
-        (["update --type x", "disable", "resume", "update --type a"], "a3", "a1 a2"),
-        (["update --type x", "disable", "update --type a", "resume"], "a3", "a1 a2"),
-        (["update --type x", "update --type a", "disable", "resume"], "a3", "a1"),
-        (["disable", "update --type b", "resume"], "b2", "b0 b1"),
-        (["disable", "resume", """update --filter '{"type": "a"}'"""], "a1", ""),
-        (["""update --filter '{"type": "x"}'""", "update --filter {}"], "a1", ""),
+        (["update --type a --type b"], "b0"),
+        ([f"update --type b --url {NEW_URL}"], "b0"),
+        (["update --type a --type b", "update --type x --type b", "update --type b --type a"], "b0 a2"),
+        (["update --type x", "update --rate 5", "update --type y", "update --type a"], "a1 a2 a3"),
+        (["update --type x", "update --type a"] * 2, "a1 a3"),
+        (["update --type x", "disable", "resume", "update --type a"], "a1 a2 a3"),
+        (["update --type x", "disable", "update --type a", "resume"], "a1 a2 a3"),
+        (["pause", "update --type b", "resume"], "b0 b1"),
+        (["disable", "update --type b", "resume"], "b0 b1 b2"),
+        (["disable", "resume"], "a1"),
+        (["""update --filter '{"type": "x"}'""", "update --filter {}"], "a1"),
+        (["update --type b", f"update --url {NEW_URL}"], ""),
+        (["update --type b", "pause", "resume"], ""),
+        (["disable", "resume", "pause", "resume"], ""),
     ],
 )
-async def test_events_that_may_be_unwanted_need_a_preview(harness, operator, steps, sent, previewed):
+async def test_offer_counts_what_its_command_sends(harness, operator, steps, offered):
     """An event of each type precedes every step. Its name is its type and the step's index."""
     endpoint = await harness.create(event_types=["a"], when_disabled="skip")
     names = {}
     for index, change in enumerate(steps):
         for event_type in "ab":
             event = await post_alone(harness, event_type)
-            names[event["receipt_id"]] = f"{event_type}{index}"
-            if event["deliveries"]:
+            if not event["deliveries"]:
+                names[event["receipt_id"]] = f"{event_type}{index}"
+            elif await state(harness, endpoint) == "active":
                 await succeed(harness)
         commands = await operator.run(f"endpoints {change} {endpoint['id']}")
 
-    async def queued_by(lines):
-        for line in lines:
-            await operator.run(f"{line} --no-wait")
-        while await step(harness):
-            pass
-        return {names[receipt] for receipt in await pending(harness, endpoint)}
-
-    assert len(commands) == bool(sent) + bool(previewed)
-    assert await queued_by(commands) == set(sent.split())
-    confirmed = [await operator.preview(command) for command in commands if "--dry-run" in command]
-    assert await queued_by(confirmed) == {*sent.split(), *previewed.split()}
+    assert len(commands) == bool(offered)
+    for command in commands:
+        assert operator.counted == len(offered.split())
+        await operator.run(f"{command} --no-wait")
+    while await step(harness):
+        pass
+    queued = names.keys() & await pending(harness, endpoint)
+    assert {names[receipt] for receipt in queued} == set(offered.split())
 
 
-@pytest.mark.parametrize(
-    "changes", [[f"update --url {NEW_URL}"], ["update --http-version 1.1"], ["pause", "resume"], ["resume"]]
-)
+async def test_result_of_a_recovery_offers_what_passed_while_turned_off(harness, operator):
+    endpoint = await harness.create(when_disabled="skip")
+    passed = []
+    for _ in range(2):
+        await act(harness, endpoint, "disable")
+        passed.append(await post_alone(harness))
+        await act(harness, endpoint, "resume")
+
+    recovery = await recover(harness, since=None, endpoint=endpoint["id"])
+    assert recovery["count"] == 0
+    await operator.follow(f"recover --watch {recovery['id']}")
+
+    assert (await pending(harness, endpoint)).keys() == receipts(passed)
+    assert (await recover(harness, since=None, endpoint=endpoint["id"]))["warnings"] == []
+
+
+async def test_offer_omits_what_was_dismissed_before_the_upgrade(harness, operator):
+    endpoint = await harness.create(event_types=["a"], when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    await post_alone(harness, "a")
+    await harness.sql("select pg_sleep(0.002)")
+    await act(harness, endpoint, "resume")
+    await harness.sql(
+        "insert into audit (id, tenant, actor, actor_tenant, action, subject)"
+        " values (gen_random_uuid(), $1, 'local', $1, 'endpoint.dismiss', $2)",
+        endpoint["tenant"],
+        endpoint["id"],
+    )
+    await harness.sql("update schema_migrations set applied_at = now() where number > release_schema('0.12.0')")
+    later = await post_alone(harness, "b")
+
+    assert (await recover(harness, since=None, endpoint=endpoint["id"]))["warnings"] == []
+    await operator.follow(f"endpoints update {endpoint['id']} --type a --type b")
+
+    assert (await pending(harness, endpoint)).keys() == receipts([later])
+
+
+@pytest.mark.parametrize("changes", [[f"update --url {NEW_URL}"], ["update --http-version 1.1"], ["pause", "resume"]])
 async def test_later_repair_sends_only_the_failed_delivery(harness, operator, changes):
-    endpoint = await harness.create(name="shop", event_types=["paid", "refund"])
-    await operator.run("endpoints update shop --type paid --tenant ada")
+    endpoint = await harness.create(name="shop", event_types=["paid"])
     failed = await post_alone(harness, "paid")
     await exhaust(harness)
     await post_alone(harness, "refund")
     await operator.run("endpoints update shop --type paid --type refund --tenant ada")
 
     for change in changes:
-        followed = await operator.follow(f"endpoints {change} shop --tenant ada", previews=False)
+        followed = await operator.follow(f"endpoints {change} shop --tenant ada")
 
-    assert followed == ["recover", "preview"]
+    assert followed == ["recover"]
     assert (await pending(harness, endpoint)).keys() == receipts([failed])
 
 
-async def test_apply_sends_only_after_it_restores_a_subscription(harness, organization, operator, tmp_path):
+async def test_apply_offers_the_events_of_a_new_type(harness, organization, operator, tmp_path):
     organization.act_in()
-    await harness.create(name="shop", event_types=["a"])
+    endpoint = await harness.create(name="shop", event_types=["a"])
+    missed = await post_alone(harness, "b")
     file = tmp_path / "relay.json"
-    for event_type, expected in (("b", "preview"), ("a", "recover")):
-        await post_alone(harness, event_type)
-        file.write_text(json.dumps({"endpoints": {"shop": {"url": NEW_URL, "event_types": [event_type]}}}))
-        assert await operator.follow(f"apply {file}", previews=False) == [expected]
-    assert await harness.count("deliveries") == 1
+    file.write_text(json.dumps({"endpoints": {"shop": {"url": NEW_URL, "event_types": ["b"]}}}))
+    assert await operator.follow(f"apply {file}") == ["recover"]
+    assert (await pending(harness, endpoint)).keys() == receipts([missed])
 
 
 async def test_missing_events_need_an_endpoint(harness):
@@ -244,9 +280,7 @@ async def test_resume_covers_a_subscription_that_changed_during_the_outage(harne
     endpoint, missed = await outage(harness, event_types=["invoice.paid"])
     missed.append(await harness.post_event("invoice.sent"))
     await operator.run(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
-    assert await operator.follow(f"endpoints resume {endpoint['id']}", previews=False) == ["recover", "preview"]
-    assert (await pending(harness, endpoint)).keys() == receipts(missed[:-1])
-    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["preview", "recover"]
+    assert await operator.follow(f"endpoints resume {endpoint['id']}") == ["recover", "recover"]
     assert (await pending(harness, endpoint)).keys() == receipts(missed)
 
 
@@ -262,17 +296,13 @@ async def test_no_event_arrives_again_in_its_other_version(harness, operator, to
     assert (await pending(harness, endpoint)).keys() == receipts([refund])
 
 
-@pytest.mark.parametrize(("mistake", "is_missed"), [("invoce.paid", True), ("invoice.paid", False)])
-async def test_event_from_before_a_move_is_sent_only_if_no_version_was(harness, operator, mistake, is_missed):
-    endpoint = await harness.create(event_types=["invoice.*"], channels=["v1"])
-    for channel in ("v1", "v2"):
-        await post_alone(harness, relay_channels=channel)
-    await succeed(harness)
-    await operator.run(f"endpoints update {endpoint['id']} --event-type {mistake}")
-    old, new = [await post_alone(harness, relay_channels=channel) for channel in ("v1", "v2")]
-    assert await operator.run(f"endpoints update {endpoint['id']} --channel v2") == []
-    await operator.follow(f"endpoints update {endpoint['id']} --event-type 'invoice.*'")
-    assert (await pending(harness, endpoint)).keys() == receipts([new if is_missed else old])
+async def test_endpoint_that_moved_while_turned_off_gets_each_event_once(harness, operator):
+    endpoint = await harness.create(channels=["v1"], when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    _, new = [await post_alone(harness, relay_channels=channel) for channel in ("v1", "v2")]
+    await operator.run(f"endpoints update {endpoint['id']} --channel v2")
+    await operator.follow(f"endpoints resume {endpoint['id']}")
+    assert (await pending(harness, endpoint)).keys() == receipts([new])
 
 
 async def test_skipped_event_keeps_its_version(harness, organization, operator):

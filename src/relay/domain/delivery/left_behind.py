@@ -1,98 +1,95 @@
-"""Decide which recovery brings an endpoint the events that an earlier subscription left out.
+"""Decide which period to offer for the events that an endpoint was not subscribed to.
 
-Such events need a recovery's `missing_since`, from which it sends every matching event that has no delivery. That time
-must be after the endpoint last gained a channel, because an earlier event may have arrived in another payload version.
-If a wrong subscription was stopping all events then, the channel counts as gained when that mistake was made.
-
-Events that a user may have left out on purpose get only a preview, which is a dry run of a wider recovery.
+Such events have no delivery, so they need a recovery's `missing_since`. Relay cannot know whether a user left them
+out on purpose, so it only counts them and offers the recovery.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from relay.domain.delivery.subscription_edits import Gaps
-from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.config import SUBSCRIPTION_FIELDS, EndpointConfig
 
-RECENT = timedelta(days=1)
-"""A repair also reports the events that the other repairs of this period left behind."""
+_ROUTING_MARGIN = timedelta(minutes=1)
+"""An event gets its ID before it is routed, so it can be a little older than the change that excluded it."""
 
-_REPAIRED_FIELDS = (
-    "url",
-    "http_version",
-    "tls",
-    "transformation",
-    "event_types",
-    "filter",
-    "source",
-    "wildcard_sources",
-)
+_REPAIRED_FIELDS = {"url", "http_version", "tls", "transformation", *SUBSCRIPTION_FIELDS} - {"channels"}
+
+
+@dataclass(frozen=True, slots=True)
+class TurnedOff:
+    """A period in which an endpoint got no new events."""
+
+    since: datetime
+    until: datetime
 
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """The changes of an endpoint's subscription, which limit the search for its events."""
+    """When an endpoint was created, and when each kind of change last happened."""
 
-    gaps: Gaps = field(default_factory=Gaps)
-    channel_added_at: datetime | None = None
-    turned_off_until: datetime | None = None  # A user had it skip events until then, before the last change.
-
-
-@dataclass(slots=True)
-class Found:
-    """The arrival times of the matching events that have no delivery."""
-
-    missing: list[datetime] = field(default_factory=list)
-    unchecked_until: datetime | None = None  # Set if the search stopped at this time.
+    created_at: datetime
+    subscribed_at: datetime | None = None
+    # An earlier event may have arrived in another payload version.
+    channels_changed_at: datetime | None = None
+    stopped_at: datetime | None = None
+    resumed_at: datetime | None = None
+    # The last change of any kind, including those above.
+    changed_at: datetime | None = None
+    # The end of the skipped events that a user dismissed, and that have no discarded dead letter.
+    dismissed_until: datetime | None = None
+    turned_off: Sequence[TurnedOff] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class LeftBehind:
-    """The recovery to run, unless `missing_since` is None. It may omit events up to `omitted_until`.
+    """The matching events that were never queued, and their period.
 
-    Unless `is_complete`, `count` is a lower bound, and can be zero. The `preview` includes this recovery's events.
+    Unless `is_complete`, the search stopped early. `count` is then a lower bound, and can be zero.
     """
 
     count: int
-    missing_since: datetime | None
+    since: datetime
+    until: datetime
     is_complete: bool
-    omitted_until: datetime | None
-    preview: LeftBehind | None = None
 
 
 def is_repair(old: EndpointConfig, new: EndpointConfig) -> bool:
     return any(getattr(old, name) != getattr(new, name) for name in _REPAIRED_FIELDS)
 
 
-def plan_recovery(history: History, found: Found) -> LeftBehind:
-    gaps = history.gaps
-    whole = _plan(history, found, gaps.since)
-    meant_since = gaps.mistaken_since and max(
-        filter(None, (gaps.mistaken_since, gaps.deliberate_until, history.turned_off_until))
-    )
-    meant = _plan(history, found, meant_since)
-    if (meant.count, meant.missing_since) == (whole.count, whole.missing_since):
-        return whole
-    return replace(meant, omitted_until=whole.omitted_until, preview=whole)
+def start_after_change(history: History) -> datetime | None:
+    """Return the start of the period to offer after the endpoint's last change, or None if that needs no offer.
+
+    Nothing can be sent to a stopped endpoint, so a resume also covers the changes since it stopped.
+    """
+    began = history.changed_at or history.created_at
+    if history.resumed_at == began:
+        began = history.stopped_at or history.created_at
+    starts = _turned_off_starts(history, ended_after=began)
+    if history.subscribed_at is not None and history.subscribed_at >= began:
+        starts.append(history.channels_changed_at or history.created_at)
+    return _earliest_allowed(history, starts)
 
 
-def _plan(history: History, found: Found, began: datetime | None) -> LeftBehind:
-    missing_since, omitted_until = _missing_period(history, found, began)
-    count = sum(time >= missing_since for time in found.missing) if missing_since else 0
-    return LeftBehind(count, missing_since, found.unchecked_until is None, omitted_until)
+def start_after_recovery(history: History) -> datetime | None:
+    """Return the start of the period that covers every time that the endpoint was turned off, if there is one."""
+    return _earliest_allowed(history, _turned_off_starts(history, ended_after=history.created_at))
 
 
-def _missing_period(history: History, found: Found, began: datetime | None) -> tuple[datetime | None, datetime | None]:
-    """Return the time from which missing events are safe to send, and that of the last earlier one."""
-    if began is None:
-        return None, None
-    safe_since = max(began, history.channel_added_at or began)
-    safe = [time for time in found.missing if time >= safe_since]
-    omitted = [time for time in found.missing if began <= time < safe_since]
-    if found.unchecked_until and found.unchecked_until >= began:
-        if safe_since <= found.unchecked_until:
-            safe.append(safe_since)
-        if safe_since > began:
-            omitted.append(min(safe_since, found.unchecked_until))
-    return min(safe, default=None), max(omitted, default=None)
+def _turned_off_starts(history: History, *, ended_after: datetime) -> list[datetime]:
+    """No version of an event reaches an endpoint that is turned off, so a change of channels meanwhile is harmless."""
+    channels_since = history.channels_changed_at or history.created_at
+    starts = []
+    for period in history.turned_off:
+        if period.until >= max(ended_after, channels_since):
+            starts.append(max(period.since - _ROUTING_MARGIN, min(period.since, channels_since)))
+    return starts
+
+
+def _earliest_allowed(history: History, starts: Sequence[datetime]) -> datetime | None:
+    if not starts:
+        return None
+    return max(min(starts), history.dismissed_until or history.created_at)

@@ -5,14 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from relay.domain import ids
-from relay.domain.endpoints.config import Ordering
+from relay.domain.delivery.left_behind import LeftBehind
 from relay.services.context import Client
 from relay.services.endpoints.health import EndpointHealthShown
 from relay.services.endpoints.responses import EndpointShown
-from relay.services.left_behind import get_left_behind, recovery_fields
+from relay.services.left_behind import get_left_behind
+from relay.services.recoveries.models import RecoveryShown
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.web import timestamps
-from relay.wording.left_behind import describe_left_behind, describe_missing, describe_omission, describe_preview
+from relay.wording.left_behind import WITH_MISSING, describe_left_behind, describe_missing
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,24 +29,22 @@ def missing_sentence(health: EndpointHealthShown) -> str:
 
 
 async def load_offers(client: Client, endpoint: EndpointShown, *, was_repaired: bool) -> list[Offer]:
-    if not was_repaired:
+    left = await get_left_behind(client, ids.parse(ids.ENDPOINT, endpoint.id)) if was_repaired else None
+    if left and endpoint.state != "active":
+        return [Offer(f"{describe_left_behind(left)} You can send such events once it is no longer {endpoint.state}.")]
+    return _offers(left)
+
+
+async def load_recovery_offers(client: Client, recovery: RecoveryShown) -> list[Offer]:
+    """Return the offer that a recovery's warnings make."""
+    if recovery.endpoint_id is None or recovery.endpoints.left_alone or not recovery.warnings:
         return []
-    left = await get_left_behind(client, ids.parse(ids.ENDPOINT, endpoint.id))
+    left = await get_left_behind(client, ids.parse(ids.ENDPOINT, recovery.endpoint_id), after_recovery=True)
+    return _offers(left) or [*map(Offer, recovery.warnings)]  # Another tenant's endpoint gets only the command.
+
+
+def _offers(left: LeftBehind | None) -> list[Offer]:
     if left is None:
         return []
-    if endpoint.state != "active" and (left.missing_since or left.preview):
-        return [
-            Offer(f"This endpoint has undelivered events. You can send them once it is no longer {endpoint.state}.")
-        ]
-    offers = []
-    is_ordered = endpoint.ordering != Ordering.NONE
-    if left.missing_since is not None:
-        offers.append(Offer(describe_left_behind(left), recovery_fields(left, covers_missing=is_ordered)))
-    if left.preview:
-        fields = recovery_fields(left.preview, covers_missing=is_ordered)
-        offers.append(Offer(describe_preview(left.preview, left), {**fields, "dry_run": "yes"}))
-    if is_ordered:
-        offers.reverse()  # Only the preview's single recovery keeps all the events in order.
-    if left.omitted_until:
-        offers.append(Offer(describe_omission(timestamps.write(left.omitted_until))))
-    return offers
+    fields = {"missing_since": timestamps.write(left.since), "confirmed" if left.is_complete else "dry_run": "yes"}
+    return [Offer(f"{describe_left_behind(left)} {WITH_MISSING}", fields)]

@@ -46,7 +46,8 @@ async def get_stakes(ctx: Context, endpoint_id: UUID, action: EndpointAction) ->
 async def read_edit(ctx: Context, endpoint: Endpoint, config: EndpointConfig, *, cancels: bool | None) -> Edit:
     """Describe giving the endpoint `config`. Read only the counts that this change needs."""
     store = ctx.deps.store(ExcludedDeliveries)
-    before, after = _rules(endpoint.config, endpoint.state), _rules(config, endpoint.state)
+    before = _rules(endpoint.config, endpoint.state, is_disabled_by_relay=endpoint.is_disabled_by_relay)
+    after = _rules(config, endpoint.state, is_disabled_by_relay=endpoint.is_disabled_by_relay)
     backlog = Backlog() if before == after else await _read_backlog(ctx, endpoint)
     too_old = excluded = NONE
     if after.max_age_seconds and after.max_age_seconds != before.max_age_seconds:
@@ -62,9 +63,10 @@ async def cancel_excluded(ctx: Context, endpoint: Endpoint) -> None:
         ctx.deps.emit(event)
 
 
-def _rules(config: EndpointConfig, state: EndpointState) -> Rules:
+def _rules(config: EndpointConfig, state: EndpointState, *, is_disabled_by_relay: bool = False) -> Rules:
     return Rules(
         skips=state is EndpointState.DISABLED and config.when_disabled is WhenDisabled.SKIP,
+        is_disabled_by_relay=is_disabled_by_relay,
         max_age_seconds=config.max_age_seconds,
         latest_only=config.latest_only,
         delay_seconds=config.delay_seconds or None,

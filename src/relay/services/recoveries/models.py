@@ -96,6 +96,10 @@ class RecoveryShown(ResponseModel):
     created_at: Timestamp
     finished_at: Timestamp | None
     last_error: str | None = Field(description="Why a step is failing, if one is.", examples=[None])
+    warnings: list[str] = Field(
+        default_factory=list,
+        description="When it is done, the events that its named endpoint still lacks because it was turned off.",
+    )
 
     @classmethod
     def of(cls, recovery: Recovery) -> RecoveryShown:

@@ -22,7 +22,7 @@ cross join lateral (
           and t.parent <> ''
           and t.removed_at is null
     ), their_endpoints as (
-        select e.id, e.tenant, e.status from endpoints e
+        select e.id, e.tenant, e.status, e.status_cause from endpoints e
         where e.removed_at is null
           and e.tenant = any (array(select c.id from current_customers c))
         order by e.tenant offset 0

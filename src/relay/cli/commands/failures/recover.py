@@ -112,6 +112,7 @@ def _watch(relay: ApiClient, recovery: RecoveryShown, streams: Streams) -> None:
     label = "Counting (%)" if recovery["dry_run"] else "Recovering (%)"
     recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, label, notes_errors=True)
     _show(recovery, streams)
+    streams.warn(*recovery.get("warnings", ()))
     if recovery["status"] == "canceled":
         raise CommandFailed("The recovery was canceled before it finished.")
     if recovery["endpoints"]["incomplete"]:

@@ -143,7 +143,9 @@ def _add_state_command(action: str, state: str, help_text: str) -> None:
 
 _add_state_command("pause", "paused", "Hold an endpoint's deliveries until you resume it.")
 _add_state_command(
-    "disable", "disabled", "Disable an endpoint. Its deliveries are held or skipped, as --when-disabled says."
+    "disable",
+    "disabled",
+    "Disable an endpoint. With --when-disabled skip, it gets no new events. To keep them, pause it.",
 )
 _add_state_command("resume", "active", "Resume deliveries to a paused or disabled endpoint.")
 

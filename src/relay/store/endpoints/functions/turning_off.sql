@@ -26,10 +26,14 @@ begin
         select e.id from endpoints e
         where e.id = any (overdue) and e.removed_at is null and e.when_disabled = 'skip' and is_disabled_by_relay(e)
         order by e.id limit p_batch for no key update skip locked);
+    -- The owner gets no notice if this was already overdue when the upgrade introduced it.
     update endpoints e
-    set status_cause = 'abandoned', status_reason = concat_ws('; ', e.status_reason, 'nobody resumed it, so it was turned off'),
+    set status_cause = case when p.disabled_at + p_days * interval '1 day' <= upgraded_at('0.13.0') then 'upgrade'
+                            else 'abandoned' end,
+        status_reason = concat_ws('; ', e.status_reason, 'nobody resumed it, so it was turned off'),
         revision = e.revision + 1, updated_at = now()
-    where e.id = any (abandoned);
+    from disabled_periods p
+    where e.id = any (abandoned) and p.endpoint_id = e.id and p.enabled_at is null;
     perform bump_rules(a.id) from unnest(abandoned) as a (id);
     return cardinality(abandoned);
 end $$;

@@ -14,6 +14,7 @@ from relay.extras.console.lists import form_errors, to_rfc3339
 from relay.extras.console.pages.dead_letters.bulk import job_url
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui import wording
+from relay.extras.ui.left_behind import load_recovery_offers
 from relay.services.dead_letters.jobs import recent_bulk_jobs
 from relay.services.parsing import parse_body
 from relay.services.recoveries.models import RecoveryNew
@@ -84,7 +85,7 @@ async def start(visit: PageVisit) -> Response:
     form = visit.form
     target = {"endpoint": form.text("endpoint")} if form.text("endpoint") else {"include_customers": True}
     since = None if form.text("hours") == EVERYTHING else to_rfc3339(form.text("since"))
-    if not since and form.text("missing_since"):  # An offer for an ordered endpoint has no period either.
+    if not since and form.text("missing_since"):  # An offer has no period either.
         since = None
     if form.text("hours") in PERIODS:
         since = timestamps.write(visit.deps.runtime.now() - timedelta(hours=int(form.text("hours"))))
@@ -112,6 +113,7 @@ async def show(visit: PageVisit) -> Response:
         "recoveries/detail.html",
         title="Count for a recovery" if recovery.dry_run else "Recovery",
         recovery=recovery,
+        offers=await load_recovery_offers(visit.client, recovery),
         url=f"{PATH}/{recovery.id}",
         back=PATH,
     )

@@ -10,7 +10,7 @@ from relay.domain import ids
 from relay.extras.portal.pages.endpoints.forms import current_endpoint
 from relay.extras.portal.requests import Visit, once, page
 from relay.extras.portal.wording import form_errors
-from relay.extras.ui.left_behind import missing_sentence
+from relay.extras.ui.left_behind import load_recovery_offers, missing_sentence
 from relay.services.endpoints.health import get_endpoint_health
 from relay.services.endpoints.service import get_endpoint
 from relay.services.parsing import not_found, parse_body
@@ -53,7 +53,8 @@ async def show(visit: Visit) -> Response:
         raise not_found("recovery")
     endpoint_id = ids.parse(ids.ENDPOINT, recovery.endpoint_id)
     endpoint = await get_endpoint(visit.client, endpoint_id)
-    return visit.render("recoveries/progress.html", recovery=recovery, endpoint=endpoint.value)
+    offers = await load_recovery_offers(visit.client, recovery)
+    return visit.render("recoveries/progress.html", recovery=recovery, offers=offers, endpoint=endpoint.value)
 
 
 async def cancel(visit: Visit) -> Response:
