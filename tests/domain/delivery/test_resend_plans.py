@@ -1,12 +1,11 @@
-"""Test the choice of a recovery after a repair. Times are minutes since the endpoint's creation."""
+"""Test the period that is offered after a repair. Times are minutes since the endpoint's creation."""
 
 from dataclasses import replace
 from datetime import timedelta
 
 import pytest
 
-from relay.domain.delivery.left_behind import Found, History, is_repair, plan_recovery
-from relay.domain.delivery.subscription_edits import Gaps
+from relay.domain.delivery.left_behind import History, TurnedOff, is_repair, start_after_change, start_after_recovery
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.ids import EPOCH
 
@@ -21,25 +20,34 @@ def test_a_change_of_channels_is_no_repair():
     assert not is_repair(config, replace(config, channels=("v2",)))
 
 
+def history(turned_off=(), **minutes):
+    periods = [TurnedOff(at(since), at(until)) for since, until in turned_off]
+    return History(at(0), turned_off=periods, **{name: at(minute) for name, minute in minutes.items()})
+
+
+RESUMED = {"stopped_at": 20, "resumed_at": 30, "changed_at": 30}
+
+
 @pytest.mark.parametrize(
-    ("channel_added", "unchecked_until", "count", "since", "omitted"),
+    ("facts", "start"),
     [
-        (None, None, 2, 6, None),
-        (7, None, 1, 8, 6),
-        (9, None, 0, None, 8),
-        (None, 5, 2, 0, None),
-        (2, 5, 2, 2, 2),
-        (7, 5, 1, 8, 6),
+        pytest.param({}, None, id="no change"),
+        pytest.param({"subscribed_at": 9, "changed_at": 9}, 0, id="subscription"),
+        pytest.param({"subscribed_at": 9, "changed_at": 10}, None, id="later change"),
+        pytest.param({"subscribed_at": 9, "changed_at": 9, "channels_changed_at": 4}, 4, id="channels"),
+        pytest.param({"subscribed_at": 9, "changed_at": 9, "dismissed_until": 5}, 5, id="dismissed"),
+        pytest.param(RESUMED | {"subscribed_at": 9}, None, id="subscription before a stop"),
+        pytest.param(RESUMED | {"subscribed_at": 25}, 0, id="subscription during a stop"),
+        pytest.param(RESUMED | {"turned_off": [(5, 8), (20, 30)]}, 19, id="turned off"),
+        pytest.param(RESUMED | {"turned_off": [(20, 30)], "channels_changed_at": 25}, 20, id="channels while off"),
+        pytest.param(RESUMED | {"turned_off": [(20, 30)], "channels_changed_at": 19.5}, 19.5, id="channels before"),
     ],
 )
-def test_missing_events_start_after_the_last_new_channel(channel_added, unchecked_until, count, since, omitted):
-    history = History(gaps=Gaps(at(0), at(0)), channel_added_at=at(channel_added))
-    found = Found(missing=[at(6), at(8)], unchecked_until=at(unchecked_until))
-    left = plan_recovery(history, found)
-    assert (left.count, left.missing_since, left.omitted_until) == (count, at(since), at(omitted))
-    assert left.is_complete is (unchecked_until is None)
+def test_start_after_a_change(facts, start):
+    assert start_after_change(history(**facts)) == at(start)
 
 
-def test_unchecked_events_get_only_a_preview_after_a_deliberate_change():
-    left = plan_recovery(History(gaps=Gaps(at(0), None, at(3))), Found(unchecked_until=at(5)))
-    assert (left.missing_since, left.preview.missing_since) == (None, at(0))
+@pytest.mark.parametrize(("channels_changed_at", "start"), [(None, 4), (10, 19), (40, None)])
+def test_recovery_offers_every_period_on_the_current_channels(channels_changed_at, start):
+    facts = history([(5, 8), (20, 30)], channels_changed_at=channels_changed_at)
+    assert start_after_recovery(facts) == at(start)

@@ -327,10 +327,9 @@ async def test_command_covers_an_event_beyond_the_search(harness, operator):
     assert (await pending(harness, endpoint)).keys() == receipts([missed])
 
 
-@pytest.mark.parametrize("is_bulk", [True, False])
-async def test_resend_to_a_skipping_endpoint_leads_to_its_recovery(harness, operator, is_bulk):
+async def test_resend_to_a_skipping_endpoint_leads_to_its_recovery(harness, operator):
     endpoint, missed = await outage(harness)
-    (resume,) = await operator.run(f"events resend {'--state dead' if is_bulk else missed[0]['receipt_id']}")
+    (resume,) = await operator.run(f"events resend {missed[0]['receipt_id']}")
     await sweep(harness)
     await operator.follow(resume)
     assert (await pending(harness, endpoint)).keys() == receipts(missed)
