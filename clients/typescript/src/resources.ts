@@ -91,9 +91,13 @@ export class Endpoints extends Resource {
     return this.relay.request("POST", "/v1/endpoints/{id}/resume", { ...checked(options), path: { id } });
   }
 
-  /** Stop counting the events that the endpoint has skipped as missing. */
-  dismiss(id: string, options?: CallOptions): Returns<"dismiss_skipped_events"> {
-    return this.relay.request("POST", "/v1/endpoints/{id}/dismiss", { ...checked(options), path: { id } });
+  /** Discard the events that the endpoint has skipped, and with `failed`, its other missing events. */
+  dismiss(
+    id: string,
+    { failed, until, ...options }: Body<"dismiss_skipped_events"> & CallOptions = {},
+  ): Returns<"dismiss_skipped_events"> {
+    const body = { ...(failed === undefined ? {} : { failed }), ...(until === undefined ? {} : { until }) };
+    return this.relay.request("POST", "/v1/endpoints/{id}/dismiss", { ...checked(options), path: { id }, body });
   }
 
   /** Send `relay.test`, or the catalog's example of `body.type`. */

@@ -544,10 +544,6 @@ async def test_bulk_selection_without_type_filter_skips_receipts(profiled: tuple
             1_000,
             type_filter,
             None,
-            True,
-            True,
-            [],
-            [],
             None,
         )
         for type_filter in (None, "no.such")

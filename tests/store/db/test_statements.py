@@ -187,7 +187,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant"}
     tenant_management |= {"lock_tenant", "hold_tenant", "read_tenant_kind"}
     tenant_management |= {"lock_for_apply", "wait_for_apply", "try_exclude_applies", "have_credentials_changed"}
-    tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
+    tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted", "has_skipped_events"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
     follow_up_reads |= {
         "in_states_among",

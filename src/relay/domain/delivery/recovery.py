@@ -12,6 +12,9 @@ from relay.domain.delivery.replay import ReplayStatus
 MAX_CLOCK_SKEW = timedelta(minutes=1)
 """How far in the future a recovery's `since` may be."""
 
+OBSTACLES = ("endpoint_stopped", "source_changed", "unfilterable", "event_missing")
+"""The fields of `RecoveryCounts` that count the dead letters that a recovery left alone."""
+
 
 class RecoveryScope(StrEnum):
     """The tenants that a recovery covers: its own, also that tenant's customers, or all."""
@@ -25,9 +28,9 @@ class RecoveryKind(StrEnum):
     """The events that a recovery sends. Every kind restarts the waiting retries."""
 
     PERIOD = "period"
-    """Those that failed, or that Relay's disabling skipped, from `since` on."""
+    """The missing events that failed or were skipped from `since` on."""
     MISSING = "missing"
-    """Those that count as missing. What a user's disabling cost is included only for a named endpoint."""
+    """All missing events."""
     OUTAGE = "outage"
     """Those that the outage of an ordered endpoint cost. Its resume starts this, so that new events wait for them."""
     RETRIES = "retries"
@@ -53,16 +56,22 @@ class RecoveryCounts:
     # The events that were put on the endpoints' work lists, and those of them that have been examined.
     listed: int = 0
     examined: int = 0
-    # Failed deliveries that were resent, and events that were sent after a disabled endpoint had skipped them.
+    # Missing events that were resent, events that got their first delivery, and waiting retries that were restarted.
     redriven: int = 0
     replayed: int = 0
+    retries: int = 0
     # Events that were not sent because their payloads are gone, or a `latest_only` endpoint may have a later one.
     expired: int = 0
     maybe_outdated: int = 0
+    # The other dead letters that were not sent, by obstacle. The first are those of the endpoints in `left_alone`.
+    endpoint_stopped: int = 0
+    source_changed: int = 0
+    unfilterable: int = 0
+    event_missing: int = 0
 
     @property
     def queued(self) -> int:
-        return self.redriven + self.replayed
+        return self.redriven + self.replayed + self.retries
 
     @property
     def progress(self) -> float:

@@ -26,6 +26,8 @@ FLASH_MESSAGES = {
     "deleted": "Endpoint deleted.",
     "paused": "Endpoint paused.",
     "resumed": "Endpoint resumed.",
+    "dismissed": "Events dismissed.",
+    "dismissing": "We are dismissing the events in the background.",
     "key_rotated": "Key rotated. Copy the new public key to your server.",
     "rotated": "Secret rotated. Add the new secret to your server.",
 }

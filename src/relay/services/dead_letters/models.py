@@ -36,13 +36,17 @@ from relay.services.response_model import ResponseModel
 _SINCE_HELP = "Only dead letters created at or after this RFC 3339 time or UTC date."
 _UNTIL_HELP = "Only dead letters created before this RFC 3339 time or UTC date."
 _RECEIPT_HELP = "Filter by receipt."
+_OMITS_SKIPPED_HELP = (
+    "Present, without a `cursor`, if skipped events exist and are left out. To include them, pass `consumer` or the "
+    "reason `endpoint_disabled`."
+)
 
 DEFAULT_LIMIT = 1_000
 MAX_LIMIT = 10_000
 
 
 class DeadLettersWanted(RequestModel):
-    """Selects the dead letters for a bulk operation. An empty object selects all of them."""
+    """Selects the dead letters for a bulk operation. An empty object selects all but skipped events."""
 
     model_config = request_config(
         {"consumer": "ledger", "reason": "exhausted", "type": "invoice.*", "since": "2026-11-30T00:00:00Z"}
@@ -87,6 +91,13 @@ class DeadLettersCounted(ResponseModel):
         exclude_if=lambda count: not count,
         description="Present if dead letters were held back because a `latest_only` endpoint may have a later event.",
     )
+    left_alone: dict[str, int] = Field(
+        default={},
+        exclude_if=lambda counts: not counts,
+        description="Present if matches were not resent. It counts them by obstacle: `endpoint_disabled`, "
+        "`endpoint_removed`, `source_changed`, `no_route`, `unfilterable` or `event_missing`.",
+    )
+    omits_skipped: bool = Field(False, exclude_if=lambda is_set: not is_set, description=_OMITS_SKIPPED_HELP)
     tenants: dict[str, int] = Field(
         default={},
         exclude_if=lambda counts: not counts,
@@ -95,7 +106,7 @@ class DeadLettersCounted(ResponseModel):
     warnings: list[str] = Field(
         default=[],
         exclude_if=lambda warnings: not warnings,
-        description="Present if a disabled endpoint will skip them.",
+        description="Present if they can expire while their endpoint is stopped.",
     )
 
 
@@ -107,6 +118,7 @@ class DeadLetterShown(ResponseModel):
     delivery_id: DeliveryText | None = Field(examples=[EXAMPLE_DELIVERY])
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
     consumer: str | None = Field(examples=["ledger"])
+    removed: bool = Field(False, description="Whether the endpoint was removed. If so, this cannot be resent.")
     type: str = Field(examples=["invoice.paid"])
     event_id: str = Field(examples=["invoice-4711-paid"])
     test: bool = Field(False, description=TEST_HELP)
@@ -127,6 +139,7 @@ class DeadLetterPage(ResponseModel):
 
     data: list[DeadLetterShown]
     next_cursor: str | None
+    omits_skipped: bool = Field(False, exclude_if=lambda is_set: not is_set, description=_OMITS_SKIPPED_HELP)
 
 
 class DeadGroupShown(ResponseModel):

@@ -50,6 +50,7 @@ async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetter
     return DeadLetterPage(
         data=[_shown(letter) for letter in page.items],
         next_cursor=None if page.next is None else paginator.write_cursor(page.next),
+        omits_skipped=params.cursor is None and await ctx.deps.dead_letters.omits_skipped(tenant, matching),
     )
 
 
@@ -137,6 +138,7 @@ def _shown(letter: DeadLetter) -> DeadLetterShown:
         delivery_id=str(letter.delivery_id) if letter.delivery_id else None,
         endpoint_id=ids.write(ids.ENDPOINT, letter.endpoint_id) if letter.endpoint_id else None,
         consumer=letter.consumer,
+        removed=letter.is_removed,
         type=letter.type,
         event_id=letter.event_id,
         test=letter.is_test,

@@ -59,7 +59,7 @@ HOUR_SECONDS = 3_600.0
 _NEXT_ATTEMPT = "When Relay next tries to send. Null if nothing is scheduled, as for a paused or pull endpoint."
 _COUNTED = f"Capped at {MAX_COUNTED:,}."
 _PENDING = f"Waiting deliveries, except scheduled ones. {_COUNTED}"
-_SKIPPED = f"Events that it skipped while disabled, until they are sent, dismissed or expired. {_COUNTED}"
+_SKIPPED = f"Missing events with the reason `endpoint_disabled`. With `dead`, capped at {MAX_COUNTED:,}."
 _SCHEDULED = f"Deliveries whose `scheduled_for` is still ahead. {_COUNTED}"
 
 
@@ -78,7 +78,7 @@ class EndpointHealthListed(ResponseModel):
     pending: int = Field(description=_PENDING, examples=[2])
     scheduled: int = Field(0, description=_SCHEDULED)
     in_flight: int = Field(description=_COUNTED, examples=[1])
-    dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
+    dead: int = Field(description="The other missing events: the failed deliveries that a recovery resends.")
     skipped: int = Field(0, description=_SKIPPED)
     attempts: int = Field(
         description=f"The number of attempts in the last day. Only the latest {LIST_SAMPLE_SIZE} are counted.",

@@ -122,7 +122,7 @@ def _explain(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
     failure = find_failure(delivery, facts)
     remedy = _choose_remedy(row.remedy, delivery, facts, failure)
     if remedy is Remedy.RECOVER and is_given_up:  # A recovery would skip the delivery.
-        remedy = Remedy.ENABLE
+        remedy = Remedy.RESEND if delivery.endpoint_state is EndpointState.ACTIVE else Remedy.ENABLE
     cause = row.clause + parenthesize(finding.aside)
     return Explanation(finding.code, verdict, cause, last_try, error, failure, finding.next_step, remedy)
 
@@ -185,6 +185,8 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
         remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
     elif reason is DeadReason.SOURCE_CHANGED:
         remedy = "If you need the event, resend it to an endpoint without `sign_as_vendor`. Then discard it."
+    elif reason is DeadReason.ENDPOINT_DISABLED:
+        remedy = "To send all of the endpoint's missing events, recover it. If a user stopped it, resume it first."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
         is_script = reason is DeadReason.TRANSFORMATION_FAILED
         remedy = "Fix the script, then resend it." if is_script else "Resend it to try again."

@@ -8,7 +8,7 @@ from typing import Annotated
 from pydantic import BaseModel, Field
 
 from relay.domain import ids
-from relay.domain.delivery.recovery import Recovery, RecoveryKind, RecoveryScope
+from relay.domain.delivery.recovery import OBSTACLES, Recovery, RecoveryKind, RecoveryScope
 from relay.domain.delivery.replay import ReplayStatus
 from relay.services.fields import EXAMPLE_RECOVERY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
 from relay.services.request_model import RequestModel
@@ -37,10 +37,7 @@ class RecoveryNew(RequestModel):
 
     since: TimestampInput | None = Field(
         None,
-        description=(
-            "Recover only the events that were dead-lettered or skipped from this time on. Without it, recover all "
-            "that are missing. With `endpoint`, that includes those that a user's disabling skipped."
-        ),
+        description="Recover only the missing events that failed or were skipped from this time on. Default: all.",
     )
     endpoint: Reference | None = Field(
         None, description="Recover only the endpoint with this id or name, even if its receiver disabled it."
@@ -49,7 +46,7 @@ class RecoveryNew(RequestModel):
         None,
         description=(
             "With `endpoint`, also send the events from this time on that match its current subscription but were "
-            "never queued for it. The dead letters that a user caused by disabling it are then included too."
+            "never queued for it."
         ),
     )
     include_customers: bool = Field(
@@ -82,10 +79,16 @@ class RecoveryShown(ResponseModel):
     since: Timestamp | None
     missing_since: Timestamp | None = None
     dry_run: bool
-    count: int = Field(description="The number of deliveries queued so far: `redriven` plus `replayed`.")
-    oldest_event_at: Timestamp | None = Field(None, description="When the oldest event in `count` arrived.")
-    redriven: int = Field(description="Dead letters, and deliveries that were waiting for a retry.")
-    replayed: int = Field(description="Events that were skipped while their endpoint was disabled, or were missing.")
+    count: int = Field(description="The number of events queued so far: `redriven` plus `replayed`.")
+    oldest_event_at: Timestamp | None = Field(None, description="When the oldest queued event arrived.")
+    redriven: int = Field(description="Missing events, which had failed or were skipped.")
+    replayed: int = Field(description="Events from `missing_since` on that had never been queued.")
+    retries: int = Field(0, description="Waiting retries that were restarted. They are not part of `count`.")
+    left_alone: dict[str, int] = Field(
+        default={},
+        description="Dead letters that were not sent, by obstacle: `endpoint_stopped`, `source_changed`, "
+        "`unfilterable` or `event_missing`. At most 1,000 are counted for each stopped endpoint.",
+    )
     expired: int = Field(description="Events that were not sent because their payloads had expired or were erased.")
     maybe_outdated: int = Field(
         default=0, description="Events that were not sent because a `latest_only` endpoint may have a later one."
@@ -113,10 +116,12 @@ class RecoveryShown(ResponseModel):
             since=None if spec.kind is RecoveryKind.MISSING else timestamps.write(spec.since),
             missing_since=timestamps.write_optional(spec.missing_since),
             dry_run=spec.dry_run,
-            count=counts.queued,
+            count=counts.redriven + counts.replayed,
             oldest_event_at=timestamps.write_optional(recovery.oldest_event_at),
             redriven=counts.redriven,
             replayed=counts.replayed,
+            retries=counts.retries,
+            left_alone={name: count for name, count in asdict(counts).items() if count and name in OBSTACLES},
             expired=counts.expired,
             maybe_outdated=counts.maybe_outdated,
             examined=counts.examined,

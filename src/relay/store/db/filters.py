@@ -58,7 +58,10 @@ class ReceiptFilter:
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterFilter:
-    """Filters for dead letters. `type` is an event type pattern. `since` is inclusive and `until` is exclusive."""
+    """Filters for dead letters. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
+
+    In a bulk action, `endpoint` narrows `consumer` to one endpoint, which may since have been renamed.
+    """
 
     consumer: str | None = None
     reason: DeadReason | None = None
@@ -66,6 +69,12 @@ class DeadLetterFilter:
     since: datetime | None = None
     until: datetime | None = None
     receipt: UUID | None = None
+    endpoint: UUID | None = None
+
+    @property
+    def includes_skipped(self) -> bool:
+        """Whether this can select the dead letters with the reason `endpoint_disabled`."""
+        return bool(self.consumer or self.receipt) or self.reason is DeadReason.ENDPOINT_DISABLED
 
 
 @dataclass(frozen=True, slots=True)

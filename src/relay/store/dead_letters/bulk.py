@@ -6,7 +6,9 @@ A dead letter is either a dead delivery or an "unrouted" event, which matched no
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
+from datetime import datetime
 from uuid import UUID
 
 from relay.domain import ids
@@ -27,6 +29,7 @@ class BulkResult:
 
     `next` is the cursor for the next call, or None to start from the oldest dead letter. `maybe_outdated` counts the
     dead letters that were skipped because they might overwrite a later event at a `latest_only` endpoint.
+    `left_alone` counts the others that a re-drive skipped, by their obstacle.
     """
 
     count: int
@@ -34,6 +37,7 @@ class BulkResult:
     next: DeadLetterCursor | None = field(default=None, compare=False)
     maybe_outdated: int = 0
     endpoints: frozenset[UUID] = field(default=frozenset(), compare=False)  # Those of the restarted deliveries.
+    left_alone: Counter[str] = field(default_factory=Counter, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +70,7 @@ class BulkActions:
         after: DeadLetterCursor | None = None,
         dry_run: bool = False,
     ) -> BulkResult:
-        """Re-drive a batch. Skip, and do not count, deliveries to removed endpoints and events that match no rule."""
+        """Re-drive a batch. Dead letters with an obstacle, such as a removed endpoint, are left alone."""
         requeuer = self.requeuer
         rules = await current_rules(requeuer)
         picked = await pick(
@@ -80,7 +84,9 @@ class BulkActions:
         )
         picked, maybe_outdated = await drop_outdated(requeuer, picked, rules)
         if dry_run:
-            return BulkResult(picked.count, picked.next is not None, picked.next, maybe_outdated)
+            return BulkResult(
+                picked.count, picked.next is not None, picked.next, maybe_outdated, left_alone=picked.left_alone
+            )
         # Restart the dead deliveries, and reopen their receipts.
         restarted = await requeuer.restart(picked.deliveries, "dead", filters.until, is_bulk=True)
         receipts = await requeuer.lock_receipts({*(row["receipt_id"] for row in restarted), *picked.unrouted})
@@ -99,9 +105,9 @@ class BulkActions:
         endpoints = frozenset(row["endpoint_id"] for row in restarted)
         if has_more:
             # Routing stopped at a limit, and the events that it left come before `picked.next`. Keep the old cursor.
-            # The next call sees the same `maybe_outdated` dead letters again, so do not count them yet.
+            # The next call sees the same skipped dead letters again, so do not count them yet.
             return BulkResult(count, more=True, next=after, endpoints=endpoints)
-        return BulkResult(count, picked.next is not None, picked.next, maybe_outdated, endpoints)
+        return BulkResult(count, picked.next is not None, picked.next, maybe_outdated, endpoints, picked.left_alone)
 
     async def discard(
         self,
@@ -111,27 +117,36 @@ class BulkActions:
         after: DeadLetterCursor | None = None,
         dry_run: bool = False,
     ) -> BulkResult:
-        """Discard a batch. A receipt with no outstanding deliveries left closes as incomplete."""
+        """Discard a batch."""
         requeuer = self.requeuer
         picked = await pick(
             requeuer.connection, requeuer.tenant, filters, limit=limit, after=after, windows=self.limits.windows
         )
         if dry_run:
             return BulkResult(picked.count, picked.next is not None, picked.next)
-        rows = await requeuer.fetch("discard_deliveries", list(picked.deliveries), filters.until)
-        discards = Counter(row["receipt_id"] for row in rows)  # By receipt. An unrouted event counts as one.
-        receipts = await requeuer.lock_receipts({*discards, *picked.unrouted})
-        discards.update(receipt["id"] for receipt in receipts if receipt["unrouted"])
-        updated = await requeuer.fetch("count_discards", list(discards), list(discards.values()))
-        requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(receipt["closed"] for receipt in updated)
-        await self._audit(AuditAction.DEAD_LETTERS_DISCARD, filters, discards.total())
-        return BulkResult(discards.total(), picked.next is not None, picked.next)
+        count = await discard(requeuer, picked.deliveries, picked.unrouted, filters.until)
+        await self._audit(AuditAction.DEAD_LETTERS_DISCARD, filters, count)
+        return BulkResult(count, picked.next is not None, picked.next)
 
     async def _audit(self, action: AuditAction, filters: DeadLetterFilter, count: int) -> None:
         """Write an audit entry unless the action matched nothing."""
         if count:
             criteria = {name: value for name, value in asdict(filters).items() if value is not None}
+            criteria.pop("endpoint", None)  # `consumer` names it.
             receipt = criteria.pop("receipt", None)
             subject = None if receipt is None else ids.write(ids.RECEIPT, receipt)
             connection, tenant = self.requeuer.connection, self.requeuer.tenant
             await audit.append(connection, self.author, tenant, action, subject, details={"count": count, **criteria})
+
+
+async def discard(
+    requeuer: Requeuer, deliveries: Sequence[UUID], unrouted: Sequence[UUID], until: datetime | None
+) -> int:
+    """Discard dead letters, and return their number. A receipt with nothing outstanding closes as incomplete."""
+    rows = await requeuer.fetch("discard_deliveries", list(deliveries), until)
+    discards = Counter(row["receipt_id"] for row in rows)  # By receipt. An unrouted event counts as one.
+    receipts = await requeuer.lock_receipts({*discards, *unrouted})
+    discards.update(receipt["id"] for receipt in receipts if receipt["unrouted"])
+    updated = await requeuer.fetch("count_discards", list(discards), list(discards.values()))
+    requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(receipt["closed"] for receipt in updated)
+    return discards.total()

@@ -59,26 +59,9 @@ class BulkJobStore:
         Can raise `UnknownConsumer`, `NoSuchTenant` or `TooManyJobs`.
         """
         async with self._database.transaction() as connection:
-            transaction = on(connection)
-            await lock_tenant_jobs(transaction, tenant)
+            await lock_tenant_jobs(on(connection), tenant)
             await endpoints_named(connection, tenant, job.filters.consumer)  # Only to reject an unknown name.
-            for other in map(_read, await transaction.fetch("running_bulk_jobs", tenant)):
-                if (other.is_discard, other.filters) == (job.is_discard, job.filters):
-                    return other
-            await admit_job(transaction, BULK_JOBS, tenant)
-            await transaction.execute(
-                "insert_bulk_job",
-                tenant=tenant,
-                id=job.id,
-                is_discard=job.is_discard,
-                filters=_json(job.filters),
-                total=job.total,
-                actor=author.actor,
-                actor_tenant=author.tenant,
-                user_name=author.user_name,
-                is_restricted=author.is_restricted,
-            )
-        return job
+            return await add_job(connection, tenant, job, author)
 
     async def get(self, tenant: str, job_id: UUID) -> BulkJob | None:
         row = await get_job(self._database, BULK_JOBS, tenant, job_id)
@@ -92,6 +75,27 @@ class BulkJobStore:
 
     async def cancel(self, tenant: str, job_id: UUID) -> None:
         await cancel_job(self._database, BULK_JOBS, tenant, job_id)
+
+
+async def add_job(connection: Connection, tenant: str, job: BulkJob, author: AuditActor) -> BulkJob:
+    """Insert a job, or return a running one that does the same. Requires `lock_tenant_jobs`."""
+    for other in map(_read, await on(connection).fetch("running_bulk_jobs", tenant)):
+        if (other.is_discard, other.filters) == (job.is_discard, job.filters):
+            return other
+    await admit_job(on(connection), BULK_JOBS, tenant)
+    await on(connection).execute(
+        "insert_bulk_job",
+        tenant=tenant,
+        id=job.id,
+        is_discard=job.is_discard,
+        filters=_json(job.filters),
+        total=job.total,
+        actor=author.actor,
+        actor_tenant=author.tenant,
+        user_name=author.user_name,
+        is_restricted=author.is_restricted,
+    )
+    return job
 
 
 class BulkSteps(JobSteps):

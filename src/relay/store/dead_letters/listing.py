@@ -6,14 +6,16 @@ or an unrouted event's receipt ID. To tell them apart, the scans add each such r
 A scan reads a batch of `window` rows from an index, and then applies the filters. `scan_page` repeats the scan until
 the page is full or it has read its last batch. Each page comes from one snapshot.
 
-Discarded and re-driven dead letters are excluded.
+Discarded and re-driven dead letters are excluded. So are skipped events, which have the reason `endpoint_disabled`,
+unless the filter names their endpoint, their event or that reason.
 """
 
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from itertools import starmap
 from typing import Any, NamedTuple
@@ -81,6 +83,7 @@ class DeadLetter:
     was_received: bool = False
     is_test: bool = False
     names_no_customer: bool = False
+    is_removed: bool = False
 
     @property
     def cursor(self) -> DeadLetterCursor:
@@ -133,11 +136,15 @@ class GroupPage:
 
 @dataclass(frozen=True, slots=True)
 class BulkSelection:
-    """The dead letters selected for a bulk operation, oldest first. `next` is None if none remain."""
+    """The dead letters selected for a bulk operation, oldest first. `next` is None if none remain.
+
+    `left_alone` counts the matches before `next` that cannot be re-driven, by their obstacle.
+    """
 
     deliveries: tuple[UUID, ...]
     unrouted: tuple[UUID, ...]
     next: DeadLetterCursor | None
+    left_alone: Counter[str] = field(default_factory=Counter)
 
     @property
     def count(self) -> int:
@@ -192,6 +199,7 @@ class DeadLetters:
                     consumer=filters.consumer,
                     reason=filters.reason,
                     receipt=filters.receipt,
+                    includes_skipped=filters.includes_skipped,
                     **match.arguments(),
                 )
                 tenants.update(row["tenants"])
@@ -206,6 +214,18 @@ class DeadLetters:
             return [scope]
         rows = await self._database.fetch("list_dead_letter_owners", scope.organization, first, limit)
         return [row["id"] for row in rows]
+
+    async def omits_skipped(self, scope: str | AllTenants, filters: DeadLetterFilter) -> bool:
+        """Return whether the scope has skipped events that the filter leaves out without naming another reason."""
+        if filters.includes_skipped or filters.reason:
+            return False
+        arguments = (scope, None) if isinstance(scope, str) else (None, scope.organization)
+        return bool(await self._database.fetch_value("has_skipped_events", *arguments))
+
+    async def cutoff(self, tenant: str) -> datetime:
+        """Return a time just after the tenant's dead letters so far."""
+        timestamp: datetime = await self._database.fetch_value("transaction_cutoff", tenant)
+        return timestamp
 
     async def stored_reasons(self) -> set[str]:
         """Return every reason that the database can store, including a later release's."""
@@ -244,22 +264,40 @@ async def pick(
 
     Raise `UnknownConsumer` if the filter names an unknown endpoint.
     """
-    endpoints = await endpoints_named(connection, tenant, filters.consumer)
+    endpoints = [filters.endpoint] if filters.endpoint else await endpoints_named(connection, tenant, filters.consumer)
     unrouted: set[UUID] = set()
+    obstacles: dict[DeadLetterCursor, str] = {}
+
+    async def scan(
+        start: DeadLetterCursor, window: int, max_matches: int
+    ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
+        if filters.receipt is not None:
+            found = await _find_for_receipt(connection, tenant, filters, endpoints, unrouted)
+            batch_end, cursors = None, [cursor for cursor in found if cursor > start]
+        else:
+            size = max_matches if redrivable is None else window  # Any number of the matches may have an obstacle.
+            row = await _pick_window(connection, tenant, filters, endpoints, start, window, size)
+            batch_end, cursors = _parse_window_until(row, unrouted, filters.until)
+        if redrivable is not None:
+            rows = await on(connection).fetch(
+                "find_resend_obstacles",
+                tenant=tenant,
+                deliveries=[cursor.id for cursor in cursors if cursor.id not in unrouted],
+                unrouted=[cursor.id for cursor in cursors if cursor.id in unrouted],
+                is_named=bool(filters.reason or filters.receipt),
+                **_routing_arguments(tenant, redrivable),
+            )
+            by_id = {row["id"]: row["obstacle"] for row in rows}
+            obstacles.update((cursor, by_id[cursor.id]) for cursor in cursors if cursor.id in by_id)
+        return batch_end, [cursor for cursor in cursors if cursor not in obstacles]
+
     earliest = DeadLetterCursor(filters.since or MIN_TIME, _NIL_ID)
-    if filters.receipt is not None:
-        cursors = await _find_for_receipt(connection, tenant, filters, endpoints, unrouted, redrivable)
-        start = after or earliest
-        page = _first_page([cursor for cursor in cursors if cursor > start], limit)
-    else:
-        statement = _pick_statement(tenant, filters, endpoints, redrivable)
-        scan = _pick_scan(connection, tenant, filters, statement, unrouted)
-        start = max(earliest, after or earliest)
-        page = await scan_page(scan, start, limit, windows)
+    page = await scan_page(scan, max(earliest, after or earliest), limit, windows)
     return BulkSelection(
         deliveries=tuple(cursor.id for cursor in page.items if cursor.id not in unrouted),
         unrouted=tuple(cursor.id for cursor in page.items if cursor.id in unrouted),
         next=page.next,
+        left_alone=Counter(obstacle for cursor, obstacle in obstacles.items() if cursor <= (page.next or DEAD_NEWEST)),
     )
 
 
@@ -267,10 +305,8 @@ def _not_after(cursor: DeadLetterCursor, until: datetime | None) -> DeadLetterCu
     return cursor if until is None else min(cursor, DeadLetterCursor(until, _NIL_ID))
 
 
-def _routing_arguments(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
-    """Return the statement arguments that select the event types that `rules` match, or all types if it is None."""
-    if rules is None:
-        return {"routes_all": True, "routed_types": [], "routed_like": [], "source_routes": None}
+def _routing_arguments(tenant: str, rules: RuleSet) -> dict[str, Any]:
+    """Return the statement arguments that select the event types that `rules` match."""
     routes = {
         (rule.source, pattern): type_match(pattern) for rule in rules.for_tenant(tenant) for pattern in rule.patterns
     }
@@ -291,67 +327,33 @@ def _routing_arguments(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
     }
 
 
-def _pick_statement(
-    tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
-) -> tuple[str, dict[str, Any]]:
-    """Choose the statement for a bulk selection, and return its name and extra arguments."""
-    # A re-drive skips removed endpoints, events from outside an endpoint's source, and events that still have no route.
-    common = {"skip_removed": redrivable is not None}
-    if endpoints is not None:
-        return "pick_dead_letters_of_consumer", {**common, "endpoints": endpoints, "reason": filters.reason}
-    if filters.reason is DeadReason.NO_ROUTE:
-        return "pick_unrouted", _routing_arguments(tenant, redrivable)
-    if filters.reason is not None:
-        return "pick_dead_letters_of_reason", {**common, "reason": filters.reason}
-    return "pick_dead_letters", {**common, **_routing_arguments(tenant, redrivable)}
-
-
-def _pick_scan(
+async def _pick_window(
     connection: Connection,
     tenant: str,
     filters: DeadLetterFilter,
-    statement: tuple[str, dict[str, Any]],
-    unrouted: set[UUID],
-) -> WindowScan[DeadLetterCursor]:
-    """Return a function that scans one batch of dead letters, oldest first.
-
-    The function also adds the ids of events that matched no routing rule to `unrouted`.
-    """
-    name, extra_arguments = statement
-    match = type_match(filters.type)
-
-    async def read(
-        after: DeadLetterCursor, window: int, limit: int
-    ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-        row = await on(connection).fetch_one(
-            name,
-            tenant=tenant,
-            after_at=after.at,
-            after_id=after.id,
-            window=window,
-            limit=limit,
-            **match.arguments(),
-            **extra_arguments,
-        )
-        batch_end, cursors = _parse_window(row, unrouted)
-        if filters.until is None:
-            return batch_end, cursors
-        if batch_end is not None and batch_end.at >= filters.until:
-            batch_end = None  # No later batch can match.
-        return batch_end, [cursor for cursor in cursors if cursor.at < filters.until]
-
-    return read
+    endpoints: list[UUID] | None,
+    after: DeadLetterCursor,
+    window: int,
+    limit: int,
+) -> asyncpg.Record | None:
+    """Scan one batch of dead letters, oldest first."""
+    name, extra_arguments = _statement("pick_dead_letters", "pick_dead_letters_of_consumer", endpoints)
+    return await on(connection).fetch_one(
+        name,
+        tenant=tenant,
+        after_at=after.at,
+        after_id=after.id,
+        window=window,
+        limit=limit,
+        reason=filters.reason,
+        **type_match(filters.type).arguments(),
+        **extra_arguments,
+    )
 
 
-def _list_statement(filters: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, dict[str, Any]]:
-    """Choose the statement with the most selective index, and return its name and extra arguments."""
-    if endpoints is not None:
-        return "walk_dead_letters_of_consumer", {"endpoints": endpoints, "reason": filters.reason}
-    if filters.reason is DeadReason.NO_ROUTE:
-        return "walk_unrouted", {}
-    if filters.reason is not None:
-        return "walk_dead_letters_of_reason", {"reason": filters.reason}
-    return "walk_dead_letters", {}
+def _statement(of_tenant: str, of_consumer: str, endpoints: list[UUID] | None) -> tuple[str, dict[str, Any]]:
+    """Choose the statement with the more selective index, and return its name and extra arguments."""
+    return (of_tenant, {}) if endpoints is None else (of_consumer, {"endpoints": endpoints})
 
 
 def _list_scan(
@@ -365,7 +367,7 @@ def _list_scan(
 
     The function also adds the ids of events that matched no routing rule to `unrouted`.
     """
-    name, extra_arguments = _list_statement(filters, endpoints)
+    name, extra_arguments = _statement("walk_dead_letters", "walk_dead_letters_of_consumer", endpoints)
     match = type_match(filters.type)
     since = filters.since or MIN_TIME
 
@@ -380,6 +382,7 @@ def _list_scan(
             since=since,
             window=window,
             limit=limit,
+            reason=filters.reason,
             **match.arguments(),
             **extra_arguments,
         )
@@ -394,7 +397,6 @@ async def _find_for_receipt(
     filters: DeadLetterFilter,
     endpoints: list[UUID] | None,
     unrouted: set[UUID],
-    redrivable: RuleSet | None = None,
 ) -> list[DeadLetterCursor]:
     """Return the cursors of all of a receipt's matching dead letters, oldest first."""
     match = type_match(filters.type)
@@ -407,9 +409,7 @@ async def _find_for_receipt(
         last_delivery=last,
         endpoints=endpoints,
         reason=filters.reason,
-        skip_removed=redrivable is not None,
         **match.arguments(),
-        **_routing_arguments(tenant, redrivable),
     )
     unrouted.update(row["id"] for row in rows if not row["delivery"])
     since, until = filters.since or MIN_TIME, filters.until or DEAD_NEWEST.at
@@ -435,6 +435,17 @@ def _parse_window(
     return batch_end, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
 
 
+def _parse_window_until(
+    row: asyncpg.Record | None, unrouted: set[UUID], until: datetime | None
+) -> tuple[DeadLetterCursor | None, list[DeadLetterCursor]]:
+    """Like `_parse_window`, for a scan from the oldest dead letter that ends before `until`."""
+    end = until or DEAD_NEWEST.at
+    batch_end, cursors = _parse_window(row, unrouted)
+    if batch_end is not None and batch_end.at >= end:
+        batch_end = None  # No later batch can match.
+    return batch_end, [cursor for cursor in cursors if cursor.at < end]
+
+
 async def _load(
     connection: Connection, tenants: set[str], cursors: Sequence[DeadLetterCursor], unrouted: set[UUID]
 ) -> tuple[DeadLetter, ...]:
@@ -443,8 +454,8 @@ async def _load(
     receipts = [cursor.id for cursor in cursors if cursor.id in unrouted]
     loaded: dict[UUID, DeadLetter] = {}
     if deliveries:
-        letters = await on(connection).fetch("show_dead_deliveries", tenants, deliveries, into=DeadLetter)
-        loaded |= {letter.cursor.id: letter for letter in letters}
+        rows = await on(connection).fetch("show_dead_deliveries", tenants, deliveries)
+        loaded |= {row["delivery_id"]: read_row(row, DeadLetter, is_test=False) for row in rows}  # Tests are discarded.
     if receipts:
         rows = await on(connection).fetch("show_unrouted", tenants, receipts)
         loaded |= {row["receipt_id"]: _unrouted_letter(row) for row in rows}

@@ -36,6 +36,7 @@ from relay.store.db.database import Database
 from relay.store.db.filters import endpoints_named
 from relay.store.dead_letters import idempotency
 from relay.store.dead_letters.bulk import DEFAULT_BULK_LIMITS, BulkActions, BulkLimits
+from relay.store.dead_letters.dismissal import Dismissal
 from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.requeue import RedriveEffect, Requeuer
 from relay.store.dead_letters.unrouted import current_rules, route_again
@@ -233,6 +234,10 @@ class RedriveTransaction:
         await request_probes(connection, tenant, {endpoint: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
         return True
+
+    async def dismiss(self, dismissal: Dismissal, new_id: Callable[[], UUID]) -> tuple[int, bool]:
+        assert self._author is not None, "only a user dismisses events"
+        return await dismissal.apply(self._requeuer, self._author, new_id)
 
     async def skipping(self, endpoints: Collection[UUID]) -> dict[UUID, tuple[str, float | None]]:
         """Return the stopped endpoints where a resend can fail, each with its name and maximum age.

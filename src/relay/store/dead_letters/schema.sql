@@ -17,7 +17,7 @@ create table request_keys (
 alter table request_keys alter answer set statistics 0;  -- An erasure cannot reach the samples in `pg_stats`.
 create index request_keys_expiry on request_keys (expires_at);
 
--- The console's bulk resends and discards, which run in the background. A tenant keeps its latest 100.
+-- The console's bulk resends and discards, and large dismissals, which run in the background. A tenant keeps its latest 100.
 create table dead_letter_jobs (
     id uuid primary key,
     tenant text not null,

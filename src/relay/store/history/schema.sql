@@ -72,7 +72,7 @@ create table dead_letters_noted (
 alter table dead_letters_noted replica identity full;
 create index dead_letters_noted_tenant on dead_letters_noted (tenant, at);
 
--- Note each delivery that dies, or discard it if it is a source's test. Correct the count of a voided or revived event.
+-- Note each delivery that dies, or discard it if it is a test. Correct the count of a voided or revived event.
 create trigger a_dead_letter_is_noted after update of status on deliveries for each row
     when (new.status = 'dead' and old.status <> 'dead') execute function count_dead_letter();
 create trigger an_unrouted_event_is_noted_anew after update of void_at on receipts for each row

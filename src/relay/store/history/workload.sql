@@ -1,5 +1,5 @@
 -- The throughput and backlog of a set of tenants.
--- Idioms (docs/internals/sql.md): unmerged query, index order.
+-- Idioms (docs/internals/sql.md): unmerged query, index order, range match.
 
 -- name: oldest_open
 -- parameters: tenants text[], retry_window_seconds, preset_window_seconds, ack_seconds
@@ -97,8 +97,8 @@ from shortened s;
 
 -- name: tenant_queue_depth
 -- parameters: tenants text[], max integer
--- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_pending or deliveries_to_unscheduled, deliveries_leased, deliveries_dead, receipts_unrouted
--- Count the tenants' backlog, in-flight deliveries, dead letters and scheduled deliveries, each up to the limit.
+-- index: endpoints_page or endpoints_name or endpoints_every_name, deliveries_pending or deliveries_to_unscheduled, deliveries_leased, deliveries_dead_reason or deliveries_dead, receipts_unrouted
+-- Count the tenants' backlog, in-flight deliveries, listed dead letters and scheduled deliveries, each up to the limit.
 with backlog as (
     select from endpoints_of($1) e
     cross join lateral oldest_backlog(e.id, $2) d
@@ -111,10 +111,12 @@ with backlog as (
     limit $2
 ), dead_deliveries as (
     select from unnest($1::text[]) as t (id)
+    cross join listed_reasons(null) as w (reason)
     cross join lateral (
         select from deliveries d
-        where d.tenant = t.id and d.status = 'dead' and d.discarded_at is null
-        order by d.dead_at limit $2
+        where (d.tenant, d.dead_reason) >= (t.id, w.reason) and (d.tenant, d.dead_reason) <= (t.id, w.reason)
+          and d.status = 'dead' and d.discarded_at is null
+        order by d.tenant, d.dead_reason, d.dead_at, d.id limit $2
     ) of_tenant
     limit $2
 ), unrouted_events as (

@@ -203,6 +203,10 @@ create index deliveries_due_in_series on deliveries (endpoint_id, series, schedu
 create index deliveries_of_series on deliveries (endpoint_id, series, status, order_no)
     where series is not null and (canceled_at is null and discarded_at is null) is true;
 
+-- Like deliveries_dead_of_all, without the skipped events, which an unfiltered list leaves out.
+create index deliveries_failed_of_all on deliveries (dead_at, id) include (tenant)
+    where (status = 'dead' and discarded_at is null and dead_reason <> 'endpoint_disabled') is true;
+
 -- Mark the key of an ordered delivery that finishes or can be replaced again, and park one that is resent.
 create trigger order_is_kept after update of status, discarded_at on deliveries for each row
     when (case when new.status = 'pending'

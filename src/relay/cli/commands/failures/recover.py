@@ -19,6 +19,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show
 from relay.command_errors import CommandFailed
+from relay.wording.dead_letters import describe_left_alone
 
 if TYPE_CHECKING:
     from relay.api_responses import RecoveryShown
@@ -61,9 +62,9 @@ def command(
 ) -> None:
     """Send everything that was missed during an outage.
 
-    Probe blocked endpoints, re-enable those that Relay disabled for failing, resend failed deliveries and send
-    skipped events. With an organization's key, this covers all customers unless --tenant names one. With an operator's
-    key, --tenant '*' covers every tenant, unless RELAY_TENANT is set.
+    Probe blocked endpoints, re-enable those that Relay disabled for failing, send their missing events and restart
+    their waiting retries. With an organization's key, this covers all customers unless --tenant names one.
+    With an operator's key, --tenant '*' covers every tenant, unless RELAY_TENANT is set.
 
     The recovery runs on the server, so it continues if you interrupt this command.
     """
@@ -87,7 +88,9 @@ def _ask(relay: ApiClient, streams: Streams, body: dict[str, object]) -> None:
     counted = _request(relay, {**body, "dry_run": True}, watch=None, cancel=None)
     counted = watch_job(relay, streams, _path(counted["id"]), counted, "Counting (%)", notes_errors=True)
     oldest = f" The oldest event is from {counted['oldest_event_at']}." if counted["count"] else ""
-    streams.note(f"Deliveries to send: {counted['count']:,}.{oldest}")
+    streams.note(f"Events to send: {counted['count']:,}. Waiting retries to restart: {counted['retries']:,}.{oldest}")
+    for sentence in describe_left_alone(counted["left_alone"]):
+        streams.note(sentence)
     if not confirm("Recover?"):
         raise CommandFailed("Nothing was recovered.")
 
@@ -130,10 +133,11 @@ def _show(recovery: RecoveryShown, streams: Streams) -> None:
         return
     endpoints = recovery["endpoints"]
     would_be = "would be " if recovery["dry_run"] else ""
-    causes = f"{recovery['redriven']:,} dead or retrying, {recovery['replayed']:,} previously skipped"
+    never_queued = f", of which {recovery['replayed']:,} had no delivery" if recovery["replayed"] else ""
     fields = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
-        "deliveries": f"{recovery['count']:,} {would_be}queued: {causes}",
+        "events": f"{recovery['count']:,} {would_be}queued{never_queued}",
+        "waiting retries": f"{recovery['retries']:,} {would_be}restarted",
         "endpoints": (
             f"{endpoints['recovered']:,} of {endpoints['found']:,} processed, "
             f"{endpoints['enabled']:,} {would_be}re-enabled, {endpoints['probed']:,} {would_be}probed"
@@ -146,6 +150,8 @@ def _show(recovery: RecoveryShown, streams: Streams) -> None:
     if expired := recovery.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
     note_maybe_outdated(streams, recovery.get("maybe_outdated"))
+    for sentence in describe_left_alone(recovery["left_alone"]):
+        streams.note(sentence)
     streams.note(
         "These counts cover newly queued deliveries. Relay also sends those that were already waiting. "
         "To see whether they arrive, run `relay events list --status open`."

@@ -26,10 +26,11 @@ from relay.cli.output.endpoints import show_blocked_keys, show_endpoint, state_t
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
+from relay.domain.plurals import count_of
 from relay.wording.examples import OTHER_VERSION
 
 if TYPE_CHECKING:
-    from relay.api_responses import EndpointHealthShown, EndpointShown, EventAccepted, SecretShown
+    from relay.api_responses import EndpointDismissed, EndpointHealthShown, EndpointShown, EventAccepted, SecretShown
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -152,15 +153,15 @@ _add_state_command("resume", "active", "Resume deliveries to a paused or disable
 
 @api_command(command, "dismiss", "relay endpoints dismiss ledger")
 @endpoint_argument
-def dismiss(relay: ApiClient, streams: Streams, endpoint: str) -> None:
-    """Stop counting an endpoint's skipped events as missing."""
-    from relay.wording.stakes import Count  # noqa: PLC0415 - slow to import
-
+@click.option("--failed", is_flag=True, help="Also discard its missing events that failed.")
+def dismiss(relay: ApiClient, streams: Streams, endpoint: str, failed: bool) -> None:
+    """Discard the events that an endpoint has skipped, so that no recovery sends them."""
     path = endpoint_path(relay, endpoint)
-    health: EndpointHealthShown = relay.call("GET", f"{path}/health")
-    changed: EndpointShown = relay.call("POST", f"{path}/dismiss")
-    streams.mark_done("the skipped events were dismissed")
-    streams.result(changed, f"Dismissed {Count.capped(health['skipped']).of('skipped event')}.")
+    changed: EndpointDismissed = relay.call("POST", f"{path}/dismiss", body={"failed": failed})
+    streams.mark_done("the events were dismissed")
+    count = count_of(changed["dismissed"], "missing event" if failed else "skipped event")
+    rest = " Relay dismisses the rest in the background." if changed["more"] else ""
+    streams.result(changed, f"Dismissed {count}.{rest}")
 
 
 @api_command(command, "test", "relay endpoints test ledger")

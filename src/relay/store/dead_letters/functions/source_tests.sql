@@ -1,4 +1,4 @@
--- A source's test is made up, so nothing is lost if it fails. It is discarded as it dies, and thus never enters the
+-- A test is made up, so nothing is lost if it fails. It is discarded as it dies, and thus never enters the
 -- dead-letter queue. See relay.domain.events.source_test.
 -- Idioms (docs/internals/sql.md): hidden filter.
 

@@ -15,6 +15,7 @@ from starlette.routing import Route
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import ALL_TENANTS
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.endpoints.config import EndpointState
 from relay.extras.console.lists import ListRequest, filter_errors
 from relay.extras.console.pages.dead_letters.routes import (
@@ -41,6 +42,7 @@ from relay.services.search import label_tenants
 from relay.web import timestamps
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.wording.dead_letters import describe_left_alone
 
 PREVIEW_SIZE = 10
 MAX_INACTIVE_ENDPOINTS = 100
@@ -92,6 +94,7 @@ async def _count_across(visit: PageVisit, kind: BulkAction, selection: Mapping[s
         page = await count_dead_letters(visit.client, wanted, ALL_TENANTS, discard=kind is _DISCARD)
         total.count, total.more = total.count + page.count, page.more
         total.maybe_outdated += page.maybe_outdated
+        total.left_alone = dict(Counter(total.left_alone) + Counter(page.left_alone))
         total.tenants = dict(Counter(total.tenants) + Counter(page.tenants))
     return total
 
@@ -115,6 +118,8 @@ async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple
         groups = [group for group in groups if group.consumer == consumer]
     if reason := fields["reason"]:
         groups = [group for group in groups if group.reason == reason]
+    elif not (consumer or fields["receipt_id"]):
+        groups = [group for group in groups if group.reason != DeadReason.ENDPOINT_DISABLED]
     return groups, next_cursor is not None
 
 
@@ -146,9 +151,6 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
     counted = await _count(visit, kind, selection)
     groups, has_more_groups = await _matching_groups(visit, listing.fields)
     is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
-    can_count_skipped = kind is _REDRIVE and not counted.more and not is_expensive
-    # A re-drive skips some dead letters, but a discard covers all. Count both to find how many are skipped.
-    all_matching = await _count(visit, _DISCARD, selection) if can_count_skipped else counted
     inactive, has_more_inactive = await _inactive_endpoints(visit) if kind is _REDRIVE else ({}, False)
     is_by_group = selection.keys() <= {"consumer", "reason"}  # The groups' counts ignore every other filter.
     if not (is_by_group or is_expensive):
@@ -160,8 +162,6 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
         "has_more_inactive": has_more_inactive,
         "counted": counted,
         "cutoff": _cutoff(selection, counted),
-        "skipped_count": all_matching.count - counted.count,
-        "is_exact": can_count_skipped and not all_matching.more,
         "groups": groups,
         "has_more_groups": has_more_groups,
         "letters": await _preview(visit, selection) if kind is _DISCARD and counted.count else [],
@@ -213,6 +213,7 @@ async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, err
         status=400 if all_errors else 200,
         title=f"{kind.verb} dead letters",
         kind=kind,
+        describe_left_alone=describe_left_alone,
         is_redrive=kind is _REDRIVE,
         listing=listing,
         errors=all_errors,

@@ -143,7 +143,7 @@ def _row(letter: DeadLetterShown, label: str, preview: str | None) -> DeadLetter
         label=label,
         preview=preview,
         cause=error or letter.reason,
-        can_be_redriven=letter.reason != DeadReason.ENDPOINT_REMOVED,
+        can_be_redriven=not letter.removed,
         listing=ListRequest(PATH, only_this_letter),
     )
 
@@ -212,6 +212,7 @@ async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **t
         listing=listing,
         errors=errors,
         letters=letters,
+        omits_skipped=result.omits_skipped,
         endpoint_labels={row.letter.consumer: row.label for row in letters if row.letter.consumer},
         customers=await label_tenants(client, {letter.tenant for letter in result.data}) if tenant_filter else None,
         links=PageLinks() if errors else link_base.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),

@@ -27,13 +27,13 @@ from relay.extras.ui import wording
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.stale_forms import SHOWN, find_stale, with_shown
 from relay.extras.ui.wording import overlap_end
+from relay.services.dead_letters.dismissal import EventsToDismiss, count_dismissible, dismiss_events
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.secrets.changes import rotate_secret
 from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.service import (
     Versioned,
     disable_endpoint,
-    dismiss_skipped_events,
     get_endpoint,
     pause_endpoint,
     probe_endpoint,
@@ -152,9 +152,19 @@ async def resume(visit: PageVisit) -> Response:
     return visit.redirect_with_flash(current_endpoint_url(visit), "endpoint_resumed")
 
 
+async def show_dismiss(visit: PageVisit) -> Response:
+    label = endpoint_title((await current_endpoint(visit)).value)
+    counted = await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT))
+    url = current_endpoint_url(visit)
+    return visit.page("endpoints/dismiss.html", title="Dismiss missing events", label=label, url=url, counted=counted)
+
+
 async def dismiss(visit: PageVisit) -> Response:
-    await dismiss_skipped_events(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.redirect_with_flash(current_endpoint_url(visit), "skipped_dismissed")
+    wanted = parse_body(
+        EventsToDismiss, {"failed": visit.form.has("failed"), "until": visit.form.text("until") or None}
+    )
+    dismissed = (await dismiss_events(visit.client, visit.path_id(ids.ENDPOINT), wanted)).value
+    return visit.redirect_with_flash(current_endpoint_url(visit), "dismissing" if dismissed.more else "dismissed")
 
 
 async def try_now(visit: PageVisit) -> Response:
@@ -340,6 +350,7 @@ _ACTIONS = {
     "pause": (show_pause, pause),
     "disable": (show_disable, disable),
     "resume": (show_resume, resume),
+    "dismiss": (show_dismiss, dismiss),
     "rotate": (show_rotate, rotate),
     "remove": (show_remove, remove),
 }
@@ -352,6 +363,5 @@ routes = [
     ),
     Route(f"{PATH}/{{id}}/test", page_endpoint(show_test, "receipt"), methods=["GET"]),
     Route(f"{PATH}/{{id}}/test", page_endpoint(test, form_scope=Scope.SUPPORT), methods=["POST"]),
-    Route(f"{PATH}/{{id}}/dismiss", page_endpoint(dismiss), methods=["POST"]),
     Route(f"{PATH}/{{id}}/try-now", page_endpoint(try_now, form_scope=Scope.SUPPORT), methods=["POST"]),
 ]

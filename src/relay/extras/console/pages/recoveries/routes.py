@@ -29,6 +29,7 @@ from relay.services.recoveries.service import (
 from relay.services.search import name_endpoints
 from relay.web import timestamps
 from relay.web.problems import ProblemError
+from relay.wording.dead_letters import describe_left_alone
 
 PATH = "/console/recoveries"
 
@@ -114,6 +115,7 @@ async def show(visit: PageVisit) -> Response:
         title="Count for a recovery" if recovery.dry_run else "Recovery",
         recovery=recovery,
         offers=await load_recovery_offers(visit.client, recovery),
+        left_alone=describe_left_alone(recovery.left_alone),
         url=f"{PATH}/{recovery.id}",
         back=PATH,
     )

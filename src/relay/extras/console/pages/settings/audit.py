@@ -38,7 +38,7 @@ _VERBS = {
     "pause": "Paused {}",
     "disable": "Disabled {}",
     "resume": "Resumed {}",
-    "dismiss": "Dismissed the skipped events of {}",
+    "dismiss": "Dismissed missing events of {}",
     "test": "Tested {}",
     "rotate": "Rotated {} secret",
     "rotate_secret": "Rotated {} secret",

@@ -23,6 +23,7 @@ from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.stale_forms import SHOWN, find_stale, with_shown
 from relay.extras.ui.transformation_editor import script_values
 from relay.extras.ui.wording import overlap_end, timeout_text
+from relay.services.dead_letters.dismissal import EventsToDismiss, count_dismissible, dismiss_events
 from relay.services.endpoints import service
 from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
 from relay.services.endpoints.secrets import changes as secret_changes
@@ -175,9 +176,15 @@ async def resume(visit: Visit) -> Response:
     return visit.redirect(f"/endpoints/{resumed.value.id}", "resumed")
 
 
+async def show_dismiss(visit: Visit) -> Response:
+    counted = await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.render("endpoints/dismiss.html", endpoint=await current_endpoint(visit), counted=counted)
+
+
 async def dismiss(visit: Visit) -> Response:
-    dismissed = await service.dismiss_skipped_events(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.redirect(f"/endpoints/{dismissed.value.id}")
+    wanted = parse_body(EventsToDismiss, {"failed": "failed" in visit.form, "until": visit.form.get("until") or None})
+    dismissed = (await dismiss_events(visit.client, visit.path_id(ids.ENDPOINT), wanted)).value
+    return visit.redirect(f"/endpoints/{dismissed.id}", "dismissing" if dismissed.more else "dismissed")
 
 
 async def delete(visit: Visit) -> Response:
@@ -197,6 +204,7 @@ routes = [
     page("POST", "/endpoints/{id}/test", once(send_test)),
     page("POST", "/endpoints/{id}/pause", pause),
     page("POST", "/endpoints/{id}/resume", resume),
+    page("GET", "/endpoints/{id}/dismiss", show_dismiss, is_form=True),
     page("POST", "/endpoints/{id}/dismiss", dismiss),
     page("GET", "/endpoints/{id}/delete", partial(confirm, "delete"), is_form=True),
     page("POST", "/endpoints/{id}/delete", delete),

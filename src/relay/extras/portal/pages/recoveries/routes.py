@@ -17,6 +17,7 @@ from relay.services.parsing import not_found, parse_body
 from relay.services.recoveries.models import RecoveryNew
 from relay.services.recoveries.service import cancel_recovery, create_recovery, get_recovery, is_disabled_by_user
 from relay.web.problems import ProblemError
+from relay.wording.dead_letters import describe_left_alone
 
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
@@ -54,7 +55,10 @@ async def show(visit: Visit) -> Response:
     endpoint_id = ids.parse(ids.ENDPOINT, recovery.endpoint_id)
     endpoint = await get_endpoint(visit.client, endpoint_id)
     offers = await load_recovery_offers(visit.client, recovery)
-    return visit.render("recoveries/progress.html", recovery=recovery, offers=offers, endpoint=endpoint.value)
+    left_alone = describe_left_alone(recovery.left_alone)
+    return visit.render(
+        "recoveries/progress.html", recovery=recovery, endpoint=endpoint.value, offers=offers, left_alone=left_alone
+    )
 
 
 async def cancel(visit: Visit) -> Response:

@@ -1,0 +1,78 @@
+"""Count or dismiss an endpoint's missing events."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from uuid import UUID
+
+from pydantic import Field, RootModel
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.services.context import Context, command, query
+from relay.services.dead_letters.redrive import run_once
+from relay.services.endpoints.responses import EndpointShown
+from relay.services.endpoints.service import Versioned, get_endpoint, load_endpoint
+from relay.services.fields import TimestampInput, request_config
+from relay.services.request_model import RequestModel
+from relay.store.dead_letters.dismissal import Dismissal
+from relay.store.dead_letters.redrive import RedriveTransaction
+from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
+from relay.web import timestamps
+from relay.web.problems import ErrorCode, reject
+from relay.wording.stakes import Count
+
+
+class EventsToDismiss(RequestModel):
+    """The missing events to dismiss. By default, these are the skipped events so far."""
+
+    model_config = request_config({"failed": True}, nullable=("until",))
+
+    failed: bool = Field(False, strict=True, description="Also dismiss the missing events that failed.")
+    until: TimestampInput | None = Field(None, description="Only those that were skipped or failed before this time.")
+
+
+class EndpointDismissed(EndpointShown):
+    """An endpoint, and the number of its events that were dismissed."""
+
+    dismissed: int = Field(examples=[3])
+    more: bool = Field(description="Whether Relay is dismissing more events in the background.")
+
+
+class Dismissible(NamedTuple):
+    """The events that the caller can dismiss. Passing `as_of` as `until` dismisses no others."""
+
+    skipped: Count
+    failed: Count
+    as_of: str
+
+
+@query(portal=True)
+async def count_dismissible(ctx: Context, endpoint_id: UUID) -> Dismissible:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    as_of = await ctx.deps.dead_letters.cutoff(ctx.tenant)
+    dismissal = Dismissal(endpoint, as_of, includes_failed=True, is_customer=ctx.customer_access is not None)
+    batches, unfinished = await dismissal.select(ctx.deps.database)
+    counts = {reason: Count(len(batch), is_exact=reason not in unfinished) for reason, batch in batches.items()}
+    skipped = counts.pop(DeadReason.ENDPOINT_DISABLED)
+    return Dismissible(skipped, sum(counts.values(), Count()), timestamps.write(as_of))
+
+
+@command(portal=True, is_repair=True)
+async def dismiss_events(ctx: Context, endpoint_id: UUID, wanted: EventsToDismiss) -> Versioned[EndpointDismissed]:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+
+    async def work(redrive: RedriveTransaction) -> RootModel[tuple[int, bool]]:
+        as_of = await redrive.as_of()
+        until = min(wanted.until or as_of, as_of)
+        dismissal = Dismissal(endpoint, until, wanted.failed, is_customer=ctx.customer_access is not None)
+        return RootModel[tuple[int, bool]](await redrive.dismiss(dismissal, ctx.new_id))
+
+    await ctx.use_storage()
+    try:
+        count, has_more = (await run_once(ctx, None, RootModel[tuple[int, bool]], work)).result.root
+    except TooManyJobs:
+        detail = f"At most {MAX_RUNNING} bulk actions can run at once. Wait for one to finish."
+        raise reject(ErrorCode.LIMIT_REACHED, detail) from None
+    shown = await get_endpoint(ctx.client, endpoint_id)
+    dismissed = EndpointDismissed.model_construct(**dict(shown.value), dismissed=count, more=has_more)
+    return Versioned(dismissed, shown.revision)

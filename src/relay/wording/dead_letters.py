@@ -1,0 +1,30 @@
+"""Say which dead letters a list, a bulk action or a recovery left out. Customers read these sentences too."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from relay.domain.endpoints.health import MAX_BACKLOG_COUNT
+from relay.domain.plurals import count_of
+
+OMITS_SKIPPED = "Events that disabled endpoints skipped are left out."
+
+_OBSTACLES = {
+    "endpoint_stopped": "the endpoint is paused or disabled. Resume it, then recover it",
+    "endpoint_disabled": "the endpoint is disabled. Recover it instead, or resume it first",
+    "endpoint_removed": "the endpoint was deleted",
+    "source_changed": "the endpoint's source has changed since",
+    "no_route": "no endpoint subscribes to the type",
+    "unfilterable": "the endpoint's filter could not read the payload. To send such an event anyway, resend it by ID",
+    "event_missing": "the journal lacks the payload. Restore it, then resend by ID",
+}
+
+
+def describe_left_alone(counts: Mapping[str, int]) -> list[str]:
+    """Return a sentence for each obstacle that kept dead letters from being resent."""
+    sentences = []
+    for obstacle, count in counts.items():
+        is_capped = obstacle == "endpoint_stopped" and count >= MAX_BACKLOG_COUNT
+        events = f"{count:,} or more events" if is_capped else count_of(count, "event")
+        sentences.append(f"{events} left alone, because {_OBSTACLES.get(obstacle, obstacle)}.")
+    return sentences
