@@ -89,11 +89,13 @@ class Endpoints(Resource):
             self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/disable", tenant=tenant),
         )
 
-    def dismiss(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
-        """Stop counting the events that an endpoint has skipped as missing."""
+    def dismiss(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EventsToDismiss]
+    ) -> types.EndpointDismissed:
+        """Discard the events that an endpoint has skipped so far, and with `failed`, its other missing events."""
         return cast(
-            "types.EndpointShown",
-            self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/dismiss", tenant=tenant),
+            "types.EndpointDismissed",
+            self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/dismiss", json=fields, tenant=tenant),
         )
 
     def test(
@@ -403,11 +405,15 @@ class AsyncEndpoints(AsyncResource):
             await self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/disable", tenant=tenant),
         )
 
-    async def dismiss(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.EndpointShown:
-        """Stop counting the events that an endpoint has skipped as missing."""
+    async def dismiss(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EventsToDismiss]
+    ) -> types.EndpointDismissed:
+        """Discard the events that an endpoint has skipped so far, and with `failed`, its other missing events."""
         return cast(
-            "types.EndpointShown",
-            await self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/dismiss", tenant=tenant),
+            "types.EndpointDismissed",
+            await self._client.request(
+                "POST", f"/v1/endpoints/{segment(endpoint_id)}/dismiss", json=fields, tenant=tenant
+            ),
         )
 
     async def test(

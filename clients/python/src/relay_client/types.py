@@ -473,6 +473,78 @@ class EndpointChange(TypedDict):
     description: NotRequired[str | None]
 
 
+class EventsToDismiss(TypedDict):
+    failed: NotRequired[bool]
+    until: NotRequired[str | None]
+
+
+class EndpointDismissed(TypedDict):
+    id: str
+    tenant: str
+    name: str
+    url: str
+    transport: Transport
+    source: str | None
+    sign_as_vendor: bool
+    event_types: list[str]
+    wildcard_sources: list[str]
+    filter: dict[str, Any] | None
+    transformation: TransformationShown | None
+    channels: list[str]
+    uid: str | None
+    rate_per_second: float
+    burst: int
+    max_in_flight: int
+    retry: dict[str, Any] | None
+    retry_duration_seconds: int
+    vendor_rules: VendorRules | None
+    ack: AckMode
+    signature: SignatureProfile
+    headers: dict[str, str]
+    success_statuses: list[int]
+    metadata: dict[str, str]
+    aws: AwsShown | None
+    login: LoginShown | None
+    gcp: GcpShown | None
+    tls: TlsShown | None
+    oauth2: OAuth2Shown | None
+    hmac: dict[str, str] | None
+    rotation_warning: str | None
+    public_only: bool
+    adaptive_concurrency: bool
+    timeout_seconds: float | None
+    retry_on: RetryOn
+    max_age_seconds: float | None
+    disable_after_seconds: float | None
+    when_disabled: WhenDisabled
+    breaker_holds: BreakerHolds
+    ordering: Ordering
+    on_dead_letter: OnDeadLetter
+    delay_seconds: int | None
+    latest_only: bool
+    method: HttpMethod
+    http_version: HttpVersion
+    user_agent: str | None
+    event_id_header: str | None
+    event_type_header: str | None
+    description: str | None
+    state: EndpointState
+    state_reason: str | None
+    health: HealthStatus
+    failing_since: str | None
+    last_error: str | None
+    closed_by: str | None
+    opens_at: str | None
+    public_key: str | None
+    signed_endpoint_id: str | None
+    previous_secret_expires_at: str | None
+    created_at: str
+    updated_at: str
+    warnings: list[str]
+    dismissed: int
+    more: bool
+
+
 class EndpointTest(TypedDict):
     type: NotRequired[str | None]
 
@@ -854,13 +926,6 @@ class Diagnosis(TypedDict):
     text: str
 
 
-class SkippedEndpointShown(TypedDict):
-    endpoint_id: str
-    name: str
-    remedy: str
-    since: str
-
-
 class ReceiptDetail(TypedDict):
     receipt_id: str
     event_id: str
@@ -889,7 +954,6 @@ class ReceiptDetail(TypedDict):
     timeline: list[Moment]
     match: NotRequired[SearchMatch | None]
     diagnosis: Diagnosis
-    skipped_endpoint: NotRequired[SkippedEndpointShown | None]
     no_customer: NotRequired[bool]
     query: NotRequired[str | None]
 
