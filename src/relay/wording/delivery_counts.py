@@ -1,6 +1,6 @@
 """Describe the counts of deliveries by outcome."""
 
-from relay.domain.plurals import count_of, inflect
+from relay.domain.plurals import count_of
 
 
 def share(part: int, whole: int) -> str:
@@ -10,4 +10,4 @@ def share(part: int, whole: int) -> str:
 
 def skipping_note(endpoints: int) -> str:
     subject = count_of(endpoints, "endpoint was", "endpoints were")
-    return f"{subject} disabled. The events that {inflect(endpoints, 'it', 'they')} skipped are not counted."
+    return f"{subject} disabled. Events are not counted while an endpoint is turned off."

@@ -1,14 +1,12 @@
 """Idle loops are suspended until they have work or the poller cannot tell."""
 
 import asyncio
-import os
 
 import pytest
 
 from relay.dispatcher.maintenance.poller import MAX_SUSPENDED_SECONDS, WorkPoller
 from relay.domain.telemetry.events import Loop
 from relay.store.maintenance.pending_work import PendingWork
-from relay.store.recoveries.skipped import SkippedCounter
 from tests.support.runtime import EventRecorder, fast_runtime
 
 POLLED = {Loop.NOTIFIER, Loop.REAPER, Loop.RECONCILER, Loop.EXPIRER, Loop.SEQUENCER, Loop.REPLAYER, Loop.ERASER}
@@ -25,7 +23,7 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("update deliveries set status = 'in_flight', received_at = now()", {Loop.REAPER, Loop.RECONCILER}),
         ("update endpoints set removed_at = now()", {Loop.REAPER}),
         ("update endpoints set max_age_seconds = 60", {Loop.EXPIRER}),
-        ("update endpoints set status = 'disabled', when_disabled = 'skip'", {Loop.EXPIRER, Loop.REPLAYER}),
+        ("update endpoints set status = 'disabled', when_disabled = 'skip'", {Loop.EXPIRER}),
         ("update endpoint_state set failing_since = now()", {Loop.EXPIRER}),
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
@@ -55,9 +53,6 @@ async def test_endpoint_keeps_no_loop_running_without_a_backlog(harness, receive
     await harness.event(await harness.endpoint(receiver.url()))
     await harness.execute("update deliveries set scheduled_for = now() + interval '1 day', due_at = now()")
     await harness.execute(change)
-    await SkippedCounter(harness.database, os.urandom).take_step()
-    # A count's next turn could come at any moment of this test, so put it off.
-    await harness.execute("update disabled_periods set count_at = count_at + count_wait_seconds * interval '1 hour'")
     assert await PendingWork(harness.database).idle_loops() == POLLED
 
 

@@ -66,132 +66,46 @@ async def test_queue_without_a_dispatcher(harness, case):
     await case.expect("no_dispatcher")
 
 
-@pytest.mark.parametrize(("unrouted", "unmatched"), [("close", "no_subscribers"), ("dead_letter", "no_route")])
-async def test_skip_outlasts_every_change_to_the_endpoint(harness, case, unrouted, unmatched):
-    await harness.sql("update tenants set unrouted = $1", unrouted)
-    events = [(await case.post(), unmatched)]
+async def test_skip_outlasts_a_change_of_the_subscription(harness, case):
     await case.start(when_disabled="skip", event_types=["invoice.*"])
     await gone(harness)
-    events += [(await case.post(), "skipped_while_disabled"), (await case.post("order.paid"), unmatched)]
+    skipped, unmatched = await case.post(), await case.post("order.paid")
     await case.edit(event_types=["order.*"])
-    events += [(await case.post(), unmatched), (await case.post("order.paid"), "skipped_while_disabled")]
-    for change in (lambda: case.act("resume"), lambda: case.edit(event_types=["*"]), lambda: case.act("remove")):
-        await change()
-        for event, code in events:
-            await case.expect(code, *(() if code == unmatched else ("ledger", "disabled", "410")), event=event)
+
+    await case.expect("endpoint_disabled", "ledger", event=skipped)
+    await case.expect("no_route", event=unmatched)
 
 
-@pytest.mark.parametrize("condition", [{"filter": {"data": {"type": "order.paid"}}}, {"channels": ["eu"]}])
-async def test_disabled_endpoint_that_did_not_want_the_event_is_not_blamed(case, condition):
-    await case.start("disable", when_disabled="skip", **condition)
-    await case.edit(filter=None, channels=[])
-    await case.expect("no_route", without=["ledger"])
-    await case.post()
-    await case.expect("skipped_while_disabled")
-    await case.act("remove")
-    await case.post()
-    await case.expect("no_route")
-
-
-async def test_skip_beside_a_working_endpoint_lasts_until_its_replay(harness, case):
-    await harness.create(name="mail")
-    await case.start("disable", when_disabled="skip")
-    await case.expect("queued", "mail", "ledger")
-    await succeed(harness)
-    await case.act("resume")
-    await case.expect("skipped_while_disabled", "mail", "ledger")
-    await replay(harness, case.endpoint)
-    await case.expect("queued", "ledger", without=["disabled"])
-    await succeed(harness)
-    await case.expect("delivered", without=["disabled"])
-
-
-async def test_skip_outlasts_a_replay_to_another_endpoint(harness, case):
-    await case.start("disable", when_disabled="skip")
-    await case.act("resume")
-    await replay(harness, await harness.create(name="mail"))
-    await succeed(harness)
-    skipped = await case.expect("skipped_while_disabled", "ledger")
-    await case.post()
-    for action in ("disable", "resume"):
-        await case.act(action)
-    await case.expect("skipped_while_disabled", "ledger", event=skipped)
-
-
-async def test_skip_names_only_a_remedy_that_works(harness, case):
+async def test_skip_lasts_until_its_recovery(harness, case):
     await case.start(when_disabled="skip")
     await gone(harness)
     await case.post()
-    await case.call("POST", "/v1/dead-letters/discard", {})
-    await case.expect("discarded", without=["Recover"])
-    early = await case.post()
-    receipt = await case.expect("skipped_while_disabled", "Recover", without=["Resume"])
-    selection = f"--endpoint ledger --since {receipt['skipped_endpoint']['since']}"
-    assert list(next_commands(receipt)) == [f"`relay recover {selection}`"]
-    await case.act("disable")
-    receipt = await case.expect("skipped_while_disabled", "Resume", without=["Recover"])
-    resume, resend = next_commands(receipt)
-    assert (resume, resend) == (
-        "`relay endpoints resume ledger`",
-        f"`relay events resend --status missing {selection}`",
-    )
-    await case.post()
+    await case.expect("endpoint_disabled", "recover")
     await case.act("resume")
-    receipt = await case.expect("skipped_while_disabled", "Resend", without=["Recover"])
-    assert [command.split()[1:3] for command in next_commands(receipt)] == [["events", "resend"]]
-    await case.expect("skipped_while_disabled", "Recover", event=early)
+    await case.expect("endpoint_disabled", "recover")
     await recover(harness)
-    await case.expect("queued", event=early)
-    await case.edit(event_types=["order.*"])
-    receipt = await case.expect("skipped_while_disabled", without=["Recover", "Resend"])
-    assert "skipped_endpoint" not in receipt
+    await case.expect("queued")
 
 
-async def test_repair_of_a_skip_starts_with_its_own_period(harness, case):
+async def test_dismissed_event_is_not_offered_to_a_recovery(harness, case):
+    await case.start(when_disabled="skip")
+    await gone(harness)
+    await case.post()
+    await case.act("dismiss")
+    await case.expect("discarded", without=["recover"])
+
+
+@pytest.mark.parametrize(("unrouted", "code"), [("close", "no_subscribers"), ("dead_letter", "no_route")])
+async def test_endpoint_that_a_user_disabled_is_not_subscribed(harness, case, unrouted, code):
+    await harness.sql("update tenants set unrouted = $1", unrouted)
     await case.start("disable", when_disabled="skip")
-    await case.act("resume")
-    earlier = await case.expect("skipped_while_disabled")
-    await case.act("disable")
-    await case.post()
-    first = await case.expect("skipped_while_disabled")
-    await case.post()
-    second = await case.expect("skipped_while_disabled")
-    for action in ("resume", "disable"):
-        await case.act(action)
-    since = (await case.expect("skipped_while_disabled"))["skipped_endpoint"]["since"]
-    assert earlier["received_at"] < since <= first["received_at"] < second["received_at"]
+    await case.expect(code)
 
 
 async def test_delivery_that_waits_for_the_rest_of_a_recovery(harness, case):
     endpoint, events = await ordered_outage(harness)
     await start_queueing(harness, endpoint)
     await case.expect("order", "recovery", event=events[0])
-
-
-async def test_test_events_and_other_tenants_skip_nothing(harness, organization, case):
-    organization.act_in("ada")
-    await case.start("disable", when_disabled="skip")
-    await case.expect("skipped_while_disabled")
-    case.endpoint = await harness.create(name="mail")
-    await case.expect("queued", without=["ledger"], event=(await case.act("test")).json())
-    organization.act_in("bob")
-    await case.post()
-    await case.expect("no_subscribers", without=["ledger"])
-
-
-async def test_upgrade_records_endpoints_that_already_skip(harness, case):
-    await case.start("disable", when_disabled="skip")
-    await harness.sql("delete from skipped_subscriptions")
-    (backfill,) = ROOT.glob("src/relay/store/migrations/*_skipped_subscriptions.backfill.sql")
-    await harness.sql(backfill.read_text(), None)
-    await case.expect("skipped_while_disabled")
-
-
-async def test_subscriptions_older_than_every_receipt_are_deleted(harness, case):
-    await case.start("disable", "resume", "disable", when_disabled="skip")
-    await case.act("resume")
-    assert await harness.count("skipped_subscriptions") == 1
-    await case.expect("skipped_while_disabled")
 
 
 async def test_unrouted_event(case):
@@ -469,13 +383,3 @@ async def test_dead_letter_keeps_its_error_after_its_attempts_expire(harness, re
     before = await case.expect(reason, ERROR)
     await harness.sql("delete from delivery_attempts")
     await case.expect(reason, f'"{ERROR}"', before["diagnosis"]["text"].partition(":")[0])
-
-
-async def test_skipped_endpoint_is_found_behind_many_that_do_not_match(harness, case):
-    await case.start("disable", when_disabled="skip")
-    await harness.sql(
-        "with own as (delete from skipped_subscriptions returning *) insert into skipped_subscriptions"
-        " select endpoint_id, tenant, from_version - 1500 + n, until_version, event_types, filter,"
-        " case when n < 1500 then '{other}' else channels end, reason, source from own, generate_series(1, 1500) n"
-    )
-    await case.expect("skipped_while_disabled")

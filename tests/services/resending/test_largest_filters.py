@@ -17,7 +17,7 @@ FILTERS = {
 
 
 @pytest.mark.parametrize("pattern", FILTERS.values(), ids=FILTERS)
-async def test_skipped_event_is_shown_and_recovered(harness, pattern):
+async def test_passed_event_is_shown_and_recovered(harness, pattern):
     await authenticate(harness)
     source = await create_source(harness, **source_fields("stripe"))
     endpoint = await harness.create(source=source["name"], filter=pattern, when_disabled="skip")
@@ -27,7 +27,7 @@ async def test_skipped_event_is_shown_and_recovered(harness, pattern):
 
     (listed,) = (await harness.send("GET", "/v1/receipts?type=stripe.*")).json()["data"]
     receipt = await harness.send("GET", f"/v1/receipts/{listed['receipt_id']}")
-    assert receipt.json()["diagnosis"]["code"] == "skipped_while_disabled"
+    assert receipt.json()["diagnosis"]["code"] == "no_subscribers"
     assert (await harness.send("POST", f"{path}/resume")).status == 200
     assert (await harness.send("PATCH", path, {"url": "https://new.example.com/"})).status == 200
     assert (await recover(harness, endpoint=endpoint["id"], missing_since=SINCE["since"]))["count"] == 1

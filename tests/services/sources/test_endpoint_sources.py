@@ -334,7 +334,7 @@ async def skip_then_unlink(harness, sources):
 async def test_skipped_events_are_those_of_the_source_at_the_time(harness, sources):
     endpoint, own, other = await skip_then_unlink(harness, sources)
     codes = [(await harness.get(f"/v1/receipts/{each}")).json()["diagnosis"]["code"] for each in (own, other)]
-    assert [code == "skipped_while_disabled" for code in codes] == [True, False]
+    assert [code == "endpoint_disabled" for code in codes] == [True, False]
     await recover(harness)
     assert (await pending(harness, endpoint)).keys() & {own, other} == {own}
 

@@ -164,7 +164,6 @@ class Generation:
     blocks_key: bool = False
     is_unblocked: bool = False
     """Whether the ordering options have let later events pass it at any time since it finished."""
-    is_given_up_by_user: bool = False
     has_died: bool = False
     """Whether Relay ever showed it as dead, even if it was replaced since."""
 
@@ -231,7 +230,6 @@ class Generation:
             self.finished_at = now()
             self.blocks_key = self.endpoint.on_dead_letter == "block" and outcome in BLOCKING_REASONS
             self.is_unblocked = not self.endpoint.blocks_behind(self.event)
-            self.is_given_up_by_user = outcome == "endpoint_disabled" and self.endpoint.disabled_by == "user"
         self.outcome = outcome
         self.has_died |= outcome not in COMPLETED
 
@@ -284,8 +282,6 @@ class Endpoint:
     """The earliest end of each planned wait. It applies to every generation."""
     replayed: set[Event] = field(default_factory=set, repr=False)
     """The events that got their delivery after they were accepted."""
-    skipped: dict[Event, str] = field(default_factory=dict, repr=False)
-    """The events that matched while the endpoint was disabled, and who had disabled it."""
     arrivals: dict[str, list[Arrival]] = field(default_factory=dict, repr=False)
 
     def __str__(self):
@@ -321,6 +317,10 @@ class Endpoint:
     @property
     def is_skipping(self):
         return self.state.current == "disabled" and self.when_disabled == "skip"
+
+    @property
+    def is_turned_off(self):
+        return self.is_skipping and self.disabled_by == "user"
 
     @property
     def was_stopped(self):
@@ -444,9 +444,7 @@ class Customer:
         event.posted_at = wall_clock()
         self.events.append(event)
         for endpoint in self.endpoints:
-            if endpoint.subscribes_to(event) and endpoint.is_skipping:
-                endpoint.skipped[event] = endpoint.disabled_by
-            elif endpoint.subscribes_to(event):
+            if endpoint.subscribes_to(event) and not endpoint.is_turned_off:
                 endpoint.queue(event, now())
 
     @contextmanager

@@ -54,7 +54,6 @@ class DiagnosisCode(OpenEnum):
     EXPIRED = "expired"
     DISCARDED = "discarded"
     ERASED_AFTER_SENDING = "erased_after_sending"
-    SKIPPED_WHILE_DISABLED = "skipped_while_disabled"
     NO_ROUTE = "no_route"
     NO_SUBSCRIBERS = "no_subscribers"
     SUPERSEDED = "superseded"

@@ -53,7 +53,7 @@ class _Outcomes(ResponseModel):
     )
     canceled: int = Field(description="Never acknowledged, and canceled or replaced before any failure.", examples=[0])
     skipping_endpoints: int = Field(
-        description="Endpoints that were disabled with `skip`. The events that they skipped are not counted.",
+        description="Endpoints that were disabled with `skip`. Events are not counted while one is turned off.",
         examples=[1],
     )
 

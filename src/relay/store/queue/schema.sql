@@ -14,6 +14,7 @@
 --           failure, or the last one that the retry policy allows, makes it `dead`: a dead letter. The policy
 --           counts attempts, not time. A retry that gets a 429 does not count while the endpoint accepts other
 --           events, up to a limit.
+-- Skip      A delivery is inserted as `dead` if its endpoint is disabled with `skip`: see `initial_state`.
 -- Re-drive  A user can resend a delivery that has no lease. The same row becomes `pending` in its next `generation`,
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
 -- Cancel    A user can cancel only a `pending` delivery. It is then not sent. It is stored as `delivered`, and its

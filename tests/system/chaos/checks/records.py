@@ -119,8 +119,6 @@ def _true_codes(customer, event):
         codes = ["erased", *("erased_after_sending" for each in statuses if classify(*each) == SUCCESS)]
     elif dead:
         codes = [each.outcome for each in dead if each.is_dead_letter] or ["discarded"]
-    elif not event.is_erased and any(event in each.skipped.keys() - each.deliveries for each in customer.all_endpoints):
-        codes = ["skipped_while_disabled"]
     elif latest:
         outcomes = {each.outcome for each in latest}
         codes = ["delivered" if "delivered" in outcomes else "superseded" if "replaced" in outcomes else "canceled"]

@@ -22,7 +22,7 @@ def change_channel(world, endpoint, _):
 def recover_old_version(world):
     """Move an endpoint to a new channel after it has missed events. Only with a default are those still sent.
 
-    The events failed, or skipped it while a user or a 410 had disabled it. Recover, and then replay the rest.
+    The events failed, or skipped it after a 410. Those that passed while a user had it disabled are not sent.
     """
     old = world.rng.choice(CHANNELS)
     _set_default(world, old)

@@ -101,7 +101,8 @@ def for_replay(world, endpoint, shown, mode, since):
         if event in shown and endpoint.latest(event).outcome in WITHDRAWN:
             continue
         status = shown[event]["status"] if event in shown else None
-        if status in {"missing": (None,), "failed": ("dead",), "all": (None, "dead", "delivered")}[mode]:
+        statuses = {"missing": (None,), "failed": ("dead",), "all": (None, "dead", "delivered")}[mode]
+        if status in statuses or (mode == "missing" and _is_skipped_and_untried(endpoint, event, shown[event])):
             selection.required.append(event)
         elif status and mode != "missing":
             selection.add_if_waiting_for_retry(event, shown[event])
@@ -114,9 +115,12 @@ def _is_wanted(world, endpoint, event):
 
 
 def _was_missed(endpoint, event):
-    if event in endpoint.deliveries:
-        return endpoint.latest(event).outcome not in SUCCEEDED
-    return event in endpoint.skipped
+    return event in endpoint.deliveries and endpoint.latest(event).outcome not in SUCCEEDED
+
+
+def _is_skipped_and_untried(endpoint, event, row):
+    latest = endpoint.latest(event)
+    return latest.outcome == "endpoint_disabled" and latest.is_dead_letter and row["attempts"] == 0
 
 
 def for_recovery(world, endpoint, shown, *, covers_the_past, missing_since=None):
@@ -126,14 +130,10 @@ def for_recovery(world, endpoint, shown, *, covers_the_past, missing_since=None)
         if event.is_erased:
             continue
         if event not in shown:
-            was_skipped = endpoint.skipped.get(event, "user") != "user"
-            is_missing = missing_since and event.received_at >= missing_since and endpoint.subscribes_to(event)
-            if is_missing or (covers_the_past and was_skipped and _is_wanted(world, endpoint, event)):
+            if missing_since and event.received_at >= missing_since and endpoint.subscribes_to(event):
                 selection.required.append(event)
-        elif not any(each.outcome in SUCCEEDED for each in endpoint.deliveries[event]):
-            latest = endpoint.latest(event)
-            is_wanted = latest.discarded_at == NEVER and not latest.is_given_up_by_user
-            if covers_the_past and shown[event]["status"] == "dead" and is_wanted:
-                selection.required.append(event)
+        elif covers_the_past and endpoint.latest(event).is_dead_letter:
+            selection.required.append(event)
+        else:
             selection.add_if_waiting_for_retry(event, shown[event])
     return selection

@@ -45,7 +45,7 @@ language sql stable as $$
 $$;
 
 -- Return whether a delivery is a backfill: its endpoint did not exist or subscribe when its event arrived.
--- An event that a disabled endpoint skipped is no backfill.
+-- An event that arrived while its endpoint was disabled is no backfill.
 create or replace function is_backfill(d deliveries) returns boolean language sql stable as $$
     select time_in_id(d.endpoint_id) > time_in_id(d.id)
            or (d.is_replayed and d.bulk_generation = 0) is true  -- A replay or a recovery created it.

@@ -1,4 +1,4 @@
--- Return the endpoints that were disabled with `skip` at some time in a period. Skipped events have no deliveries.
+-- Return the endpoints that were disabled with `skip` at some time in a period.
 -- Idioms (docs/internals/sql.md): unmerged query, index order.
 create or replace function skipping_endpoints(p_since timestamptz, p_until timestamptz)
 returns table (endpoint_id uuid, tenant text, parent text) language sql stable as $$
