@@ -6,7 +6,7 @@ from relay.wording.impact import predates_channels
 from tests.extras.notices.team import Team
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.defaults import rejected, set_defaults
-from tests.services.failures.disabling import act, disable
+from tests.services.failures.disabling import act, disable_as_failing
 from tests.services.preview.support import preview, succeed
 from tests.services.resending.recoveries import SKIPPING, outage, recover
 from tests.services.resending.replays import pending, replay
@@ -91,27 +91,21 @@ async def test_preview_tells_whether_events_still_lack_channels(harness):
     assert {each["type"]: each["removed"] for each in impact["unlabeled"]} == {"a": 2, "b": 1}
 
 
-async def test_without_a_default_a_recovery_needs_the_current_channels(harness):
-    endpoint = await harness.create(when_disabled="skip", disable_after_seconds=60)
-    await disable(harness, endpoint, "failing")
-    skipped = await harness.post_event()
-    # One warning is about the skipped event, and one about the dead letter.
-    for value, warnings, sent in ((["v1"], 2, 0), ([], 0, 1)):
-        assert len((await edit(harness, endpoint, channels=value))["warnings"]) == warnings
-        await recover(harness)
-        assert len((await harness.get(f"/v1/receipts/{skipped['receipt_id']}")).json()["deliveries"]) == sent
+async def test_new_channel_keeps_the_skipped_events(harness):
+    endpoint, events = await outage(harness)
+    (warning,) = (await edit(harness, endpoint, channels=["v1"]))["warnings"]
+    await recover(harness)
+    assert "2 undelivered events" in warning
+    assert (await pending(harness, endpoint)).keys() == receipts(*events)
 
 
 async def pin_and_move(harness, organization, endpoint):
     """Change a payload during an outage. Return the events that the endpoint subscribed to, and an early `v2` copy."""
     missed = [await harness.post_event(relay_channels="v1")]
-    await harness.post_event("order.paid")
     await harness.sql(
         """update tenants set endpoint_defaults = '{"channels": ["v1"]}' where id = $1""", organization.id
     )
-    await edit(harness, endpoint, event_types=["invoice.*"])
-    (about_the_dead_letter,) = (await edit(harness, endpoint, channels=["v1"]))["warnings"]
-    assert "1 undelivered event" in about_the_dead_letter
+    await edit(harness, endpoint, channels=["v1"])
     old, early_copy, _ = [await harness.post_event(relay_channels=each) for each in ("v1", "v2", "v3")]
     await edit(harness, endpoint, channels=["v2"])
     _, new = [await harness.post_event(relay_channels=each) for each in ("v1", "v2")]
@@ -138,23 +132,22 @@ async def test_recovery_sends_each_event_in_the_version_of_its_time(harness, org
 async def test_resend_includes_what_was_missed_in_earlier_channels(harness, organization, mode):
     organization.act_in("ada")
     await harness.post_event()
-    endpoint, (dead, unlabeled) = await outage(harness, cause="manual")
+    endpoint, (dead, unlabeled) = await outage(harness)
     missed, early_copy = await pin_and_move(harness, organization, endpoint)
     await act(harness, endpoint, "resume")
     missing = [unlabeled, *missed, early_copy]
-    expected = {"failed": [dead], "missing": missing, "all": [dead, *missing]}[mode]
+    expected = {"failed": [dead, unlabeled, *missed], "missing": missing, "all": [dead, *missing]}[mode]
     for dry_run in (True, False):
         assert await replay(harness, endpoint, mode, dry_run=dry_run) == len(expected)
     assert (await pending(harness, endpoint)).keys() == receipts(*expected)
 
 
-@pytest.mark.parametrize(("before", "sent"), [(["v1"], "a-v1 b-v1"), (["v1", "v2"], "a-v1 a-v2 b-v1 b-v2")])
+@pytest.mark.parametrize(("before", "sent"), [(["v1"], "b-v1"), (["v1", "v2"], "b-v2")])
 async def test_latest_only_ends_on_the_newest_state_after_a_move_in_an_outage(harness, organization, before, sent):
     await set_defaults(harness, organization.id, channels=before)
     organization.act_in("ada")
     latest = await LatestOnly.create(harness, **SKIPPING)
-    await act(harness, latest.endpoint, "disable")
-    await harness.sql("update disabled_periods set cause = 'failing'")
+    await disable_as_failing(harness, latest.endpoint)
     for name in ("a-v1", "a-v2", "b-v1", "b-v2"):
         await harness.post_event(idempotency_key=name, relay_channels=name[2:], relay_ordering_key="k")
     await edit(harness, latest.endpoint, channels=["v2"])

@@ -138,8 +138,15 @@ async def test_recovery_sends_no_waiting_event_that_the_endpoint_skipped(harness
 
     recovery = await recover(harness)
 
-    assert (recovery["expired"], await harness.count("deliveries")) == (1, 3)
-    assert progress(await check_again(harness, erasure)) == ("running", 0, 0)
+    assert (recovery["count"], await harness.count("deliveries where discarded_at is not null")) == (2, 1)
+    assert progress(await check_again(harness, erasure)) == ("running", 0, 1)
+
+
+async def test_erasure_reports_the_skipped_event_that_it_discards(harness):
+    await outage(harness, skipped=1)
+    await harness.post_event("user.deleted", relay_subject="ada")
+
+    assert progress(await erase(harness)) == ("done", 1, 1)
 
 
 async def test_recovery_restarts_the_retry_that_an_erasure_waits_for(harness):

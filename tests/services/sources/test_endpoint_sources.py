@@ -228,7 +228,10 @@ def link_copy(source):
 )
 async def test_upgrade_deletes_the_copy_of_the_source_from_filters(harness, code, stored, own):
     await harness.sql("update endpoints set filter = $1::text::jsonb, when_disabled = 'skip'", json.dumps(stored))
-    await act(harness, code["endpoint"], "disable")
+    await harness.sql(
+        "insert into skipped_subscriptions (endpoint_id, tenant, from_version, event_types, filter, channels, source)"
+        " select id, tenant, 0, event_types, filter, channels, source from endpoints"
+    )
 
     await run_backfill(harness, "delete_link_copies")
 
@@ -340,14 +343,16 @@ async def test_skipped_events_are_those_of_the_source_at_the_time(harness, sourc
 
 
 async def test_upgrade_gives_skipped_subscriptions_their_source(harness, sources):
-    endpoint, _, _ = await skip_then_unlink(harness, sources)
-    await change(harness, endpoint, source="test", filter={"metadata": {"source": "test"}})
-    await act(harness, endpoint, "disable")
-    await harness.sql(
-        "update skipped_subscriptions set filter = $1::text::jsonb where source = 'live'",
-        json.dumps({"$and": [link_copy("live")]}),
-    )
-    await harness.sql("update skipped_subscriptions set source = null")
+    await harness.create(source="test", event_types=["token.*"])
+    filters = [{"$and": [link_copy("live")]}, None, {"metadata": {"source": "test"}}]
+    for version, stored in enumerate(filters):
+        await harness.sql(
+            "insert into skipped_subscriptions (endpoint_id, tenant, from_version, until_version, event_types, filter,"
+            " channels) select id, tenant, $1, nullif($1::bigint + 1, 3), event_types, $2::text::jsonb, channels"
+            " from endpoints",
+            version,
+            stored and json.dumps(stored),
+        )
     await run_backfill(harness, "copy_skipped_sources")
     rows = await harness.sql("select source from skipped_subscriptions order by from_version")
     assert [row["source"] for row in rows] == ["live", None, "test"]

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.failures.disabling import act
+from tests.services.failures.disabling import disable_as_failing
 from tests.services.resending.recoveries import SINCE, recover
 from tests.services.resending.replays import pending, replay
 from tests.services.sources.links import post
@@ -73,8 +73,7 @@ async def test_recovery_sends_the_skipped_events_of_vendors_that_were_named(harn
     subscriptions = [{"when_disabled": "skip"}, {"when_disabled": "skip", "wildcard_sources": ["pay"]}]
     endpoints = unnamed, named = await create_all(harness, subscriptions)
     for endpoint in endpoints:
-        await act(harness, endpoint, "disable")
-    await harness.sql("update disabled_periods set cause = 'failing'")
+        await disable_as_failing(harness, endpoint)
     receipt = await post(harness, source)
     for endpoint in endpoints:
         await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": ["pay.*"], "wildcard_sources": []})

@@ -77,8 +77,6 @@ def test_filter_search_and_erasures_find_a_name_in_a_forms_charset(acme, name, c
 
 def test_no_event_mentions_the_person_after_the_guides_steps(acme):
     acme.add(acme.id, name="slow", event_types=["batch"])
-    disabled = acme.add(acme.id, name="off", event_types=["missed"], when_disabled="skip")
-    acme.call("POST", f"endpoints/{disabled['id']}/disable", acme.id)
     own = {
         post(acme, "{}", "batch", relay_subject="42"),
         post(acme, '{"customer_id":42}'),
@@ -95,7 +93,6 @@ def test_no_event_mentions_the_person_after_the_guides_steps(acme):
     post(acme, '{"customer_id": 7, "amount": 42, "to": "bob@example.com"}')
     longer_id, other_address = post(acme, '{"customer_id": 4217}'), post(acme, json.dumps({"to": f"x.{EMAIL}"}))
     waiting = post(acme, json.dumps([EMAIL, "bob@example.com"]), "batch")
-    skipped = post(acme, MENTION, "missed")
     unspaced = post(acme, json.dumps(f"メールは{EMAIL}です"))
 
     by_subject, note = acme.run("events erase --subject 42 --now --yes")
@@ -108,18 +105,8 @@ def test_no_event_mentions_the_person_after_the_guides_steps(acme):
     assert "relay events erase --search" in note
     assert (by_id["count"], by_id["kept"]) == (2, [])
     assert [event["receipt_id"] for event in by_id["ignored"] + by_email["ignored"]] == [longer_id, other_address]
-    assert reasons(by_email) == {unspaced: "partial", waiting: "open", skipped: "skipped"}
+    assert reasons(by_email) == {unspaced: "partial", waiting: "open"}
     assert by_phone == {"count": 2, "kept": [], "ignored": []}
-
-
-def test_event_stays_for_any_endpoint_that_can_still_get_it(acme):
-    first, second = (acme.add(acme.id, name=name, when_disabled="skip") for name in "ab")
-    for endpoint in (first, second):
-        acme.call("POST", f"endpoints/{endpoint['id']}/disable", acme.id)
-    skipped = post(acme, MENTION)
-    acme.on(first, "PATCH", event_types=["other"])
-
-    assert reasons(acme.run(f"events erase --search {EMAIL} --yes", 1)[0]) == {skipped: "skipped"}
 
 
 def test_ids_and_subjects_match_only_once(acme):

@@ -12,3 +12,9 @@ create or replace function is_skipped(d deliveries) returns boolean language plp
           and (select r.rules_version from receipts r where r.id = d.receipt_id) <@ p.rules_versions
         offset 0);
 end $$;
+
+-- Return whether a skipped event expired with its payload. It is no longer missing, but a recovery reports it.
+create or replace function is_expired_skip(d deliveries) returns boolean language plpgsql stable as $$ begin
+    return is_skipped(d) and exists (
+        select from receipts r where r.id = d.receipt_id and r.is_payload_expired and r.outcome = 'expired' offset 0);
+end $$;
