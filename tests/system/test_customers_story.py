@@ -50,7 +50,7 @@ async def test_organization_serves_three_customers(installation, receiver):
         assert (report["tenant"], report["endpoint_id"]) == (customers["bob"], dead["id"])
 
         async def dead_letters():
-            return call("GET", "dead-letters?tenant=*")["data"]
+            return call("GET", "dead-letters?tenant=*&reason=endpoint_disabled")["data"]
 
         await eventually(dead_letters, DEADLINE, "the backlog is dead-lettered")
         assert [(each["tenant"], each["reason"]) for each in await dead_letters()] == [

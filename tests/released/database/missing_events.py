@@ -22,26 +22,26 @@ class MissingEvents:
         }
 
     def write_history(self):
-        """Let each endpoint skip two events while a user has it disabled, and dismiss the first."""
+        """Let Relay disable each endpoint, which then skips two events. Dismiss the first, and the one that failed."""
         scenario = self.scenario
-        # A paused delivery keeps the skipped events open, so retention cannot prune them before the recovery runs.
-        scenario.endpoint("holds-named", "*", TENANT, source="named")
-        scenario.call("POST", f"{scenario.path('holds-named')}/pause", headers=TENANT)
         for name, fields in SKIPPING.items():
-            scenario.endpoint(name, "*", TENANT, when_disabled="skip", **fields)
-        self._change_skipping_endpoints("disable")
-        scenario.ingest(self._request("named", b'{"type": "dismissed"}'), TENANT)
-        self._change_skipping_endpoints("dismiss")
-        self.counted = scenario.ingest(self._request("named", b'{"type": "counted"}'), TENANT)
-        self._change_skipping_endpoints("resume")
+            scenario.receiver.statuses[f"/{name}"] = 503
+            scenario.endpoint(name, "*", TENANT, when_disabled="skip", disable_after_seconds=1, **fields)
+        scenario.ingest(self._request("named", b'{"type": "failed"}'), TENANT)
 
-        def are_counted():
+        def have_ended_their_backlogs():
             return all(
                 scenario.call("GET", f"{scenario.path(name)}/health", headers=TENANT)["skipped"] == 1
                 for name in SKIPPING
             )
 
-        scenario.wait_until("the skipped events are counted", are_counted)
+        scenario.wait_until("the endpoints are disabled", have_ended_their_backlogs)
+        scenario.ingest(self._request("named", b'{"type": "dismissed"}'), TENANT)
+        self._change_skipping_endpoints("dismiss")
+        self.counted = scenario.ingest(self._request("named", b'{"type": "counted"}'), TENANT)
+        for name in SKIPPING:
+            scenario.receiver.statuses[f"/{name}"] = 200
+        self._change_skipping_endpoints("resume")
 
     def write_backlog(self):
         self._unfilterable()

@@ -70,6 +70,9 @@ class Cell:
     async def has_skipped(self, count):
         return self.call("GET", "/health").json()["skipped"] == count
 
+    async def is_disabled(self):
+        return self.call("GET").json()["state"] == "disabled"
+
     async def has_open_breaker(self):
         return self.call("GET", "/health").json()["breaker"]["state"] == "open"
 
@@ -228,11 +231,15 @@ async def test_stated_numbers_match_the_receivers(running, receiver, action):
                 cells.create_task(run_cell(running, client, receiver, action, name))
 
 
-@pytest.mark.parametrize(("action", "sent"), [(narrow, 2), (narrow_and_cancel, 2), (pause, 5), (delete, 0)])
+@pytest.mark.parametrize(("action", "sent"), [(narrow, 5), (narrow_and_cancel, 2), (pause, 5), (delete, 0)])
 async def test_count_of_skipped_events_matches_a_recovery(running, receiver, action, sent):
     label = f"skipped-{action.__name__}".replace("_", "-")
     with api(running.gateway) as client:
-        cell = create_cell(running, client, receiver, label, State(fields={"when_disabled": "skip"}, stop="disable"))
+        cell = create_cell(running, client, receiver, label, State("/status/410", {"when_disabled": "skip"}))
+        client.post("/v1/events", json={"type": f"{label}.keep"}).raise_for_status()
+        await eventually(cell.is_disabled, DEADLINE, "Relay has disabled the endpoint")
+        cell.call("POST", "/dismiss", failed=True)
+        cell.call("PATCH", url=receiver.url(f"/ok/{label}"))
         publish(cell, shares_key=False)
         await eventually(partial(cell.has_skipped, len(KINDS)), DEADLINE, "the skipped events are counted")
 

@@ -34,7 +34,16 @@ update disabled_periods p set missing_versions = p.missing_versions * int8range(
 where p.enabled_at is null and p.skips;
 
 -- `missing_versions` leaves out the dismissed events, and `rules_versions` ends when a user confirmed the disabling.
+-- The events that a user's disabling skipped are converted only for a running recovery that was asked to send them.
 insert into skip_conversions (tenant, endpoint_id, versions, since, until)
-select e.tenant, e.id, p.missing_versions * p.rules_versions, p.disabled_at, coalesce(p.enabled_at, clock_timestamp())
-from disabled_periods p join endpoints e on e.id = p.endpoint_id
-where p.skips and p.cause <> 'manual' and p.missing_versions && p.rules_versions and e.removed_at is null;
+select e.tenant, e.id, wanted.versions, p.disabled_at, coalesce(p.enabled_at, clock_timestamp())
+from disabled_periods p
+join endpoints e on e.id = p.endpoint_id
+cross join lateral (
+    select case when e.status = 'active' and e.id in (
+                    select c.endpoint_id from recoveries c
+                    where c.status = 'running' and c.kind = 'missing' and not c.dry_run)
+                then p.missing_versions
+                when p.cause <> 'manual' then p.missing_versions * p.rules_versions end as versions
+) wanted
+where p.skips and not isempty(wanted.versions) and e.removed_at is null;

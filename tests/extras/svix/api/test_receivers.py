@@ -2,6 +2,7 @@
 
 import json
 import threading
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
@@ -68,6 +69,19 @@ def test_recovery_must_name_an_endpoint_that_its_receiver_disabled(api, organiza
     assert send(api, 200, "disable") == (SUCCESS, True)
     assert recover(organization)["endpoints"]["enabled"] == 0
     assert recover(organization, endpoint=native_endpoint(organization)["id"])["endpoints"]["enabled"] == 1
+
+
+def test_skipped_message_is_hidden_until_it_is_replayed_as_missing(api):
+    assert send(api, 200, "disable") == (SUCCESS, True)
+    api.post("/app/ada/msg", json={"eventType": "a", "payload": {"status": 200, "control": ""}}).raise_for_status()
+    assert len(api.get(f"{ENDPOINT}/msg").json()["data"]) == 1
+    assert api.get(f"{ENDPOINT}/stats").json()["fail"] == 0
+
+    api.patch(ENDPOINT, json={"disabled": False})
+    an_hour_ago = datetime.now(UTC) - timedelta(hours=1)
+    api.post(f"{ENDPOINT}/replay-missing", json={"since": an_hour_ago.isoformat()}).raise_for_status()
+
+    eventually(lambda: [each["status"] for each in api.get(f"{ENDPOINT}/msg").json()["data"]] == [SUCCESS] * 2)
 
 
 @pytest.mark.parametrize(("status", "result"), [(200, SUCCESS), (500, FAIL)])
