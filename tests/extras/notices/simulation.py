@@ -3,7 +3,7 @@
 import json
 import mmap
 from collections import Counter, defaultdict
-from contextlib import contextmanager
+from contextlib import AsyncExitStack, contextmanager
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from itertools import count
@@ -11,10 +11,13 @@ from typing import NamedTuple
 from unittest import mock
 from urllib.parse import urlsplit
 
+import pytest
+
 from relay.domain import ids
 from relay.embedded import account
 from relay.store.stats.attempts import AttemptStatsStore
-from tests.gateway.api.harness import DEADLINE, JSON, new_id
+from tests.gateway.api import harness as harness_module
+from tests.gateway.api.harness import DEADLINE, JSON, Harness, Resources, new_id, open_sandboxes
 from tests.support.asgi import call
 from tests.support.claiming import claim_due
 from tests.support.credentials import bearer
@@ -157,3 +160,26 @@ class Simulation:
             self.heard[name].append(Heard(self.hour, notice["kind"], notice["text"]))
         record = endpoint.attempt(claimed)
         return record if record.status_code in (200, 429) else record._replace(reason="failed")
+
+
+@pytest.fixture(scope="module")
+def advancing(clock_library):
+    with advancing_server(clock_library) as started:
+        yield started
+
+
+@pytest.fixture
+async def sim(advancing, monkeypatch):
+    server, clock = advancing
+    clock.offset[0] = 0
+    monkeypatch.setattr(harness_module, "real_runtime", clock.runtime)
+    async with (
+        server.migrated_database() as pools,
+        open_sandboxes() as sandboxes,
+        Resources.borrow(pools, sandboxes) as resources,
+        Harness.using(resources) as harness,
+        AsyncExitStack() as cleanup,
+    ):
+        simulation = Simulation(harness, clock, cleanup)
+        await simulation.start()
+        yield simulation

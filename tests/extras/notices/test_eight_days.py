@@ -1,6 +1,5 @@
 """Run each scenario for eight days with default settings. A team hears of a lasting problem daily, and little else."""
 
-from contextlib import AsyncExitStack
 from functools import partial
 from itertools import pairwise
 from typing import NamedTuple
@@ -12,10 +11,10 @@ from relay.domain.backups import Inventory
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.snapshots import MIN_TRANSACTIONS
 from relay.store.backup.status import BackupStore
-from tests.extras.notices.simulation import Simulation, advancing_server
-from tests.gateway.api import harness as harness_module
-from tests.gateway.api.harness import Harness, Resources, open_sandboxes
+from tests.extras.notices.simulation import Simulation, advancing, sim
 from tests.support.organizations import UIDS
+
+__all__ = ["advancing", "sim"]
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(300)]
 
@@ -261,29 +260,6 @@ SCENARIOS = {
         FAILING,
     ),
 }
-
-
-@pytest.fixture(scope="module")
-def advancing(clock_library):
-    with advancing_server(clock_library) as started:
-        yield started
-
-
-@pytest.fixture
-async def sim(advancing, monkeypatch):
-    server, clock = advancing
-    clock.offset[0] = 0
-    monkeypatch.setattr(harness_module, "real_runtime", clock.runtime)
-    async with (
-        server.migrated_database() as pools,
-        open_sandboxes() as sandboxes,
-        Resources.borrow(pools, sandboxes) as resources,
-        Harness.using(resources) as harness,
-        AsyncExitStack() as cleanup,
-    ):
-        simulation = Simulation(harness, clock, cleanup)
-        await simulation.start()
-        yield simulation
 
 
 @pytest.mark.parametrize("name", SCENARIOS)

@@ -1,15 +1,17 @@
 """Play a team that edits its subscriptions, on purpose and by mistake. Another handler gets all of its events.
 
-The team runs every printed command that sends. It follows a preview only after a real typo.
+The team accepts an offer only after a real typo, and starts its period no earlier than the typo.
 """
 
 import json
 import random
+import re
 from dataclasses import dataclass
 
+from relay.web import timestamps
 from tests.extras.notices.fortnight.actors import Receiver
 from tests.extras.notices.fortnight.plan import DAY, EDITORS, HOURS
-from tests.extras.notices.fortnight.terminal import is_preview, quoted_commands
+from tests.extras.notices.fortnight.terminal import quoted_commands
 from tests.gateway.api.harness import URL
 
 TYPES = ("invoice.paid", "v2.invoice.paid", "refund.due")
@@ -24,6 +26,7 @@ class Step:
     wants: tuple[str, ...]
     fields: dict | None = None
     action: str | None = None
+    is_typo: bool = False
     ends_typo: bool = False
 
 
@@ -32,7 +35,7 @@ def subscribe(*types, ends_typo=False):
 
 
 def mistype(typo, *others):
-    return Step((INVOICE, *others), {"event_types": [typo, *others]})
+    return Step((INVOICE, *others), {"event_types": [typo, *others]}, is_typo=True)
 
 
 STORIES = {
@@ -69,11 +72,13 @@ class EditedEndpoint:
     def __init__(self, world, name, steps):
         self.world, self.name, self.steps = world, name, steps
         self.wants, self.wanted, self.arrivals, self.runs = (), [], [], []
-        self._path = None
+        self._path, self._typo_at = None, None
 
     async def take(self, step):
         self.wants = step.wants
         world, headers = self.world, self.world.headers(EDITORS)
+        if step.is_typo and self._typo_at is None:
+            self._typo_at = timestamps.write(world.now())
         if self._path is None:
             endpoint = await world.call(
                 headers, "POST", "/v1/endpoints", {"url": URL, "name": self.name, **step.fields}
@@ -82,13 +87,12 @@ class EditedEndpoint:
             self._path = f"/v1/endpoints/{endpoint['id']}"
         elif step.action:
             await world.call(headers, "POST", f"{self._path}/{step.action}")
-            if step.action == "resume":  # The team left the skipped events out on purpose.
-                await world.call(headers, "POST", f"{self._path}/dismiss")
         else:
             changed = await world.call(headers, "PATCH", self._path, step.fields)
             for command in quoted_commands("\n".join(changed.get("warnings", ()))):
-                if step.ends_typo or not is_preview(command):
-                    self.runs += await world.follow_command(EDITORS, command)
+                if step.ends_typo:
+                    narrowed = re.sub(r"(?<=--missing-since )\S+", lambda since: max(since[0], self._typo_at), command)
+                    self.runs += await world.follow_command(EDITORS, narrowed)
 
     def _respond(self, claimed):
         self.arrivals.append(json.loads(claimed.payload)["number"])
