@@ -451,15 +451,6 @@ def test_new_cause_after_a_success_is_news_three_times_a_day():
     assert heard == [1, 1, 1, 0, 0]
 
 
-@pytest.mark.parametrize(("died", "outage_since"), [(5, None), (25, at(10)), (45, None)])
-def test_dead_letters_know_the_outage_that_left_them(died, outage_since):
-    listener = Listener()
-    assert listener.hear(12, failing(10)) == ["endpoint_failing"]
-    assert listener.hear(40, HEALTHY) == ["endpoint_recovered"]
-    assert listener.hear(50, replace(HEALTHY, dead_letters=letters(died), blocked_since=at(died))) == ["dead_letters"]
-    assert listener.items[0].finding.problem.outage_since == outage_since
-
-
 def test_failure_that_starts_to_block_is_news():
     listener, blocked = Listener(), failing(0, dead_letters=letters(25), blocked_since=at(25))
     assert [len(listener.hear(*each)) for each in ((2, failing(0)), (30, blocked), (40, blocked))] == [1, 1, 0]

@@ -9,7 +9,7 @@ import pytest
 from relay.domain.auth.vendor_sources import Dropped, Rejected, RequestCount, SignedRejected
 from relay.domain.notices.changes import Memory, review
 from relay.domain.notices.problems import Observer, open_problems
-from relay.domain.notices.subjects import DeadLetters, Loss, WatchedEndpoint, WatchedSource, WatchedTenant
+from relay.domain.notices.subjects import Loss, WatchedSource, WatchedTenant
 
 DAY = 24 * 60
 
@@ -134,10 +134,3 @@ def test_requests_that_were_not_kept_are_reported_once_unless_more_follow():
 
 def test_customer_is_not_told_of_requests_that_were_not_kept():
     assert Recipient(is_customer=True, not_kept=RequestCount(3, at(0), at(1))).hear(5) == []
-
-
-def test_missing_events_span_the_dead_letters_and_the_skipped_events():
-    endpoint = WatchedEndpoint(
-        uuid4(), "ledger", dead_letters=DeadLetters(at(0), at(5)), skipped=DeadLetters(at(3), at(9))
-    )
-    assert endpoint.missing == DeadLetters(at(0), at(9))

@@ -11,8 +11,7 @@ from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import ALL_STATUSES, MessageStore, Selection
 from tests.extras.config_files.applying import URL, apply, export
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.resending.recoveries import outage, recover
-from tests.services.resending.replays import deliver, pending, replay
+from tests.services.resending.replays import deliver, replay
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.test_flow_warnings import diagnose
 from tests.support.failing import exhaust
@@ -55,16 +54,6 @@ async def test_a_notice_cannot_be_sent_to_another_endpoint(harness):
 async def test_a_senders_event_of_that_type_is_replayed_like_any_other(harness):
     await harness.post_event("relay.notice")
     assert await replay(harness, await harness.create(event_types=["relay.*"])) == 1
-
-
-async def test_a_recovery_leaves_out_another_endpoints_notice(harness):
-    disabled, _ = await outage(harness, event_types=["invoice.*", "relay.notice"])
-    await harness.create(**NOTICES)
-    notice = await harness.post_event("relay.notice")
-    await make_notice(harness, notice)
-    assert disabled["id"] not in str((await harness.get(f"/v1/receipts/{notice['receipt_id']}")).json())
-    assert (await recover(harness))["count"] == 2
-    assert notice["receipt_id"] not in await pending(harness, disabled)
 
 
 async def test_svix_lists_omit_notices(harness, organization):

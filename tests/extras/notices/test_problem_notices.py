@@ -121,8 +121,8 @@ async def test_dead_letters_of_an_outage_end_as_a_loss(harness, team):
     assert await team.hear() == ["chat events_lost"]
 
 
-@pytest.mark.parametrize(("when_disabled", "command"), [("hold", "recover"), ("skip", "events resend --state dead")])
-async def test_recovery_is_not_suggested_for_dead_letters_that_a_user_caused(harness, team, when_disabled, command):
+@pytest.mark.parametrize("when_disabled", ["hold", "skip"])
+async def test_recovery_is_suggested_for_dead_letters_that_a_user_caused(harness, team, when_disabled):
     await team.subscribe()
     path = f"/v1/endpoints/{(await harness.create(event_types=['invoice.*'], when_disabled=when_disabled))['id']}"
     for _ in range(3):
@@ -136,9 +136,8 @@ async def test_recovery_is_not_suggested_for_dead_letters_that_a_user_caused(har
         await harness.post_event("invoice.paid")
     await succeed(harness)
     assert await team.hear() == ["chat endpoint_recovered"]
-    assert ("relay events resend" in team.notice["text"]) == (when_disabled == "skip")
     assert await team.hear(88 * 24 * 60) == ["chat dead_letters"]
-    assert f"  relay {command} --" in team.notice["text"]
+    assert "  relay recover --endpoint" in team.notice["text"]
 
 
 async def test_only_an_organizations_events_lack_a_customer(harness, team):

@@ -40,7 +40,7 @@ def test_notice_has_the_name_time_counts_command_and_link():
     reference = f"ep_{endpoint.id.hex}"
     for fact in ("Books (ledger)", "2026-01-01 12:30 UTC", "HTTP 500", "12 waiting", "3 dead"):
         assert fact in notice.text
-    assert f"  relay recover --since 2026-01-01T12:25:00Z --endpoint {reference}" in notice.text.splitlines()
+    assert f"  relay recover --endpoint {reference}" in notice.text.splitlines()
     assert notice.url == f"https://relay.example.com/console/endpoints/{reference}"
     email = TEAM.email(notice)
     assert (email.subject, email.text) == (notice.text.splitlines()[0], f"{notice.text}\n\n{notice.url}\n")
@@ -60,14 +60,14 @@ def test_notices_at_the_end_of_an_outage_have_one_command(minutes, fields):
     assert commands[Kind.DEAD_LETTERS] == commands[Kind.ENDPOINT_RECOVERED]
 
 
-def test_dead_letters_of_a_paused_endpoints_outage_are_resent():
+def test_dead_letters_of_a_paused_endpoint_need_a_resume():
     listener = Listener()
     listener.hear(2, failing(0))
     endpoint = replace(HEALTHY, dead_letters=letters(10), blocked_since=START)
     assert listener.hear(30, endpoint, may_end=False) == [Kind.DEAD_LETTERS]
     (item,) = listener.items
     paused = item._replace(finding=replace(item.finding, subject=replace(endpoint, is_active=False)))
-    assert "  relay events resend --state dead" in write_list(TEAM, [paused], {endpoint.id: Affected(0, 1)}).text
+    assert "  relay endpoints resume" in write_list(TEAM, [paused], {endpoint.id: Affected(0, 1)}).text
 
 
 def test_customers_email_names_ten_endpoints_in_the_portals_words():
@@ -79,7 +79,7 @@ def test_customers_email_names_ten_endpoints_in_the_portals_words():
 
 
 def test_other_dead_letters_are_resent():
-    assert "  relay events resend --state dead --endpoint" in write(TEAM, Kind.DEAD_LETTERS, HEALTHY).text
+    assert "  relay recover --endpoint" in write(TEAM, Kind.DEAD_LETTERS, HEALTHY).text
 
 
 @pytest.mark.parametrize("number", [1, 2, 500])

@@ -70,7 +70,8 @@ async def test_every_way_of_disabling_skips_until_resumed(harness, cause):
     await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/resume")
     await harness.post_event()
     first = "permanent_failure" if cause == "gone" else "endpoint_disabled"
-    assert await outcomes(harness) == [first, "endpoint_disabled", "pending"]
+    skipped = [] if cause == "manual" else ["endpoint_disabled"]
+    assert await outcomes(harness) == [first, "endpoint_disabled", *skipped, "pending"]
 
 
 async def test_held_deliveries_queue_until_the_option_changes(harness):

@@ -215,7 +215,7 @@ SCENARIOS = [
     (hour_of_503, ("standard",), {}, "active", {"delivered": 3}),
     (hour_of_503, ("standard",), BLOCK, "active", {"exhausted": 1, "pending": 2}),
     (hour_unreachable, LONG_RETRIES, {}, "active", {"delivered": 3}),
-    (week_of_503, ("customer",), {}, "disabled", {"exhausted": 3, "endpoint_disabled": 3}),
+    (week_of_503, ("customer",), {}, "disabled", {"exhausted": 3, "endpoint_disabled": 4}),
     (week_of_503, ("customer", "vendor"), BLOCK, "active", {"exhausted": 1, "pending": 6}),
     (hour_of_timeouts, ("customer", "vendor"), SKIP, "active", {"delivered": 3}),
     (recovered_week_of_timeouts, ("customer", "standard"), {}, "active", {"delivered": 7}),

@@ -3,7 +3,7 @@
 from collections import Counter
 
 from tests.extras.notices.fortnight.history import KEPT_HOURS
-from tests.extras.notices.fortnight.plan import EPILOGUE_HOURS, HOURS, SECRET_FAULTS
+from tests.extras.notices.fortnight.plan import EPILOGUE_HOURS, HOURS, OLD, SECRET_FAULTS, Fault
 
 
 class RepairOracle:
@@ -63,7 +63,13 @@ class RepairOracle:
 
     def _is_kept(self, event):
         has_expired = event.rejected_at is not None and event.rejected_at + KEPT_HOURS < self.flow.cleans_up_at + 1
-        return event.is_deliverable and not has_expired
+        return event.is_deliverable and not has_expired and not self._precedes_offer(event)
+
+    def _precedes_offer(self, event):
+        """The offer after a mistyped subscription goes back only to the last change of channels."""
+        flow = self.flow
+        has_moved = flow.channel == OLD and event.sent_at < flow.moves_at <= flow.repair
+        return flow.fault is Fault.MISTYPED_SUBSCRIPTION and event.is_struck and has_moved
 
     def _describe_runs(self):
         return f"The team ran {[run.command for run in self.trace.runs]}."
