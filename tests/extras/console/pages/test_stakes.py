@@ -35,7 +35,7 @@ async def test_setting_that_ends_deliveries_is_saved_the_second_time(harness, br
     await harness.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/disable")
     path = f"/console/endpoints/{endpoint['id']}/edit"
     page = await browser.post(path, (await browser.get(path)).form("url") | {"when_disabled": "skip"})
-    assert page.values("data-stake") == ["failed", "skipping"]
+    assert page.values("data-stake") == ["failed", "turned_off"]
     assert (await get_endpoint(harness, endpoint))["when_disabled"] == "hold"
     await browser.post(path, page.form("url"))
     assert (await get_endpoint(harness, endpoint))["when_disabled"] == "skip"
