@@ -4,8 +4,8 @@ import os
 import re
 
 import pytest
-
 from relay.store.recoveries.skipped import SkippedCounter
+
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
 from tests.services.resending.recoveries import SINCE, outage, recover, step
