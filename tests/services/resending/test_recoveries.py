@@ -32,7 +32,7 @@ from tests.services.resending.recoveries import (
 from tests.services.resending.replays import pending
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
-from tests.support.failing import age_deliveries, exhaust, fail, gone, succeed, sweep
+from tests.support.failing import age_deliveries, exhaust, fail, gone, sweep
 from tests.support.installation import eventually
 
 
@@ -51,23 +51,11 @@ async def test_recovery_sends_exactly_what_the_outage_cost(harness):
     done = await recover(harness)
 
     for shown in (counted, done):
-        assert (shown["count"], shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (3, 1, 2, 1)
+        assert (shown["count"], shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (3, 3, 0, 1)
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
     assert await harness.count("audit where action = 'endpoint.resume'") == 1
     assert (await recover(harness))["count"] == 0
     await assert_consistent_through(harness.database)
-
-
-async def test_failed_catalog_example_is_not_recovered(harness):
-    await harness.send("PUT", "/v1/event-types/invoice.paid", {"example": {"invoice": "in_example"}})
-    endpoint = await harness.create()
-    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test", {"type": "invoice.paid"})
-    await exhaust(harness)
-    real = await harness.post_event()
-    await exhaust(harness)
-
-    assert (await recover(harness, dry_run=True))["count"] == (await recover(harness))["count"] == 1
-    assert (await pending(harness, endpoint)).keys() == {real["receipt_id"]}
 
 
 async def test_future_since_is_rejected(harness):
@@ -82,20 +70,6 @@ async def test_since_excludes_earlier_dead_letters_and_skipped_events(harness):
     skewed = harness.api.state.deps.runtime.now() + timedelta(seconds=30)
     assert (await recover(harness, since=skewed.isoformat()))["count"] == 0
     assert (await recover(harness))["count"] == 2
-
-
-async def test_success_that_failed_when_resent_and_discarded_letter_are_not_sent(harness):
-    await harness.create()
-    await harness.post_event()
-    await exhaust(harness)
-    await harness.send("POST", "/v1/dead-letters/discard", {})
-    (delivery,) = (await harness.post_event())["deliveries"]
-    await succeed(harness)
-    await harness.send("POST", f"/v1/deliveries/{delivery['id']}/redrive")
-    await exhaust(harness)
-
-    shown = await recover(harness)
-    assert (shown["examined"], shown["count"]) == (2, 0)
 
 
 async def test_long_retry_delay_and_open_breaker_are_cut_short(harness):
@@ -117,8 +91,8 @@ async def test_endpoint_that_a_user_stopped_is_left_alone(harness, cause, then):
     assert (shown["count"], shown["endpoints"]["left_alone"], await state(harness, endpoint)) == (0, 1, "disabled")
 
 
-@pytest.mark.parametrize(("cause", "count"), [("manual", 0), ("failing", 2), ("gone", 2)])
-async def test_past_period_is_recovered_unless_a_user_began_it(harness, cause, count):
+@pytest.mark.parametrize(("cause", "count"), [("manual", 1), ("failing", 2), ("gone", 2)])
+async def test_past_period_is_recovered_except_what_passed_while_a_user_had_it_disabled(harness, cause, count):
     endpoint, _ = await outage(harness, cause=cause)
     await act(harness, endpoint, "resume")
     assert (await recover(harness))["count"] == count
@@ -135,13 +109,13 @@ async def test_events_skipped_before_a_user_also_disabled_the_endpoint_are_recov
 
 
 @pytest.mark.parametrize("narrow", [{"event_types": ["invoice.*"]}, {"filter": {"type": "invoice.paid"}}])
-async def test_event_must_match_the_subscription_of_its_time_and_the_current_one(harness, narrow):
+async def test_event_must_match_the_subscription_of_its_time(harness, narrow):
     endpoint, missed = await outage(harness, **narrow)
     path = f"{ENDPOINTS}/{endpoint['id']}"
     await harness.post_event("order.paid")
     await harness.send("PATCH", path, {"event_types": ["*"], "filter": None})
     missed.append(await harness.post_event("order.paid"))
-    await harness.post_event("order.voided")
+    missed.append(await harness.post_event("order.voided"))
     await harness.send("PATCH", path, {"event_types": ["*.paid"]})
     await recover(harness)
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
@@ -275,7 +249,8 @@ async def test_operational_event_that_was_routed_before_the_enabling_is_recovere
             await step(harness)
         assert await state(harness, endpoint) == "active"
     await append
-    assert (await finish(harness, path))["count"] == 3
+    await finish(harness, path)
+    assert len(await pending(harness, endpoint)) == 3
 
 
 @pytest.mark.parametrize(

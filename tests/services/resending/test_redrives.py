@@ -215,6 +215,7 @@ async def test_dead_letter_list_fields(harness: Harness) -> None:
         "delivery_id": accepted["deliveries"][0]["id"],
         "endpoint_id": endpoint["id"],
         "consumer": "ledger",
+        "removed": False,
         "type": "invoice.paid",
         "event_id": accepted["event_id"],
         "reason": "permanent_failure",

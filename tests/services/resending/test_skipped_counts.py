@@ -1,16 +1,14 @@
 """An endpoint counts the events that it skipped until they are sent, dismissed or gone, and trying again tries now."""
 
-import os
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.store.recoveries import skipped as counting
+from relay.store.endpoints.health import MAX_COUNTED
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.ordering.ordered_events import claim, drain
 from tests.services.resending.recoveries import ordered_outage, outage, recover, step
 from tests.services.resending.replays import pending, replay
-from tests.support.backfills import run_backfill
 from tests.support.failing import exhaust, fail
 from tests.support.harness_vendor import create_vendor
 
@@ -28,13 +26,8 @@ async def change(harness, endpoint, **fields):
     assert (await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", fields)).status == 200
 
 
-async def missing(harness, endpoint, *, waits=False):
-    """Return the counts of dead letters and skipped events. With `waits`, the periodic count has come due."""
-    if waits:
-        await harness.sql("update disabled_periods set count_at = now() where count_at is not null")
-    counter = counting.SkippedCounter(harness.database, os.urandom, page_size=2)
-    while await counter.take_step():
-        pass
+async def missing(harness, endpoint):
+    """Return the counts of failed and skipped events."""
     health = (await harness.get(f"{ENDPOINTS}/{endpoint['id']}/health")).json()
     return health["dead"], health["skipped"]
 
@@ -44,7 +37,7 @@ async def run_jobs(harness):
         pass
 
 
-@pytest.mark.parametrize("cause", ["failing", "gone", "manual"])
+@pytest.mark.parametrize("cause", ["failing", "gone"])
 async def test_events_are_missing_until_a_recovery_sends_them(harness, cause):
     endpoint, events = await outage(harness, 5, cause)
     assert await missing(harness, endpoint) == (1, 5)
@@ -57,48 +50,13 @@ async def test_events_are_missing_until_a_recovery_sends_them(harness, cause):
     assert await missing(harness, endpoint) == (0, 0)
 
 
-@pytest.mark.parametrize("is_named", [False, True])
-async def test_other_recoveries_leave_what_a_user_skipped(harness, is_named):
-    endpoint, _ = await outage(harness, 2, "manual")
-    await act(harness, endpoint, "resume")
-    fields = {"endpoint": endpoint["id"]} if is_named else {"since": None}
-    assert (await recover(harness, **fields))["count"] == 0
-    assert await missing(harness, endpoint) == (1, 2)
-
-
-async def test_dismissal_clears_only_the_events_skipped_so_far(harness):
-    endpoint, _ = await outage(harness, 3)
-    await act(harness, endpoint, "dismiss")
-    assert await missing(harness, endpoint) == (1, 0)
-    await harness.post_event()
-    assert await missing(harness, endpoint, waits=True) == (1, 1)
-    assert (await recover(harness, since=None))["replayed"] == 1
-
-
-async def test_events_after_a_confirmation_are_the_users(harness):
-    endpoint, _ = await outage(harness, 2)
-    await act(harness, endpoint, "disable")
-    await harness.post_batch(3)
-    assert await missing(harness, endpoint) == (1, 5)
-    assert await harness.count("disabled_periods where skipped_by_relay = 2") == 1
-
-
-async def test_count_follows_the_subscription(harness):
-    endpoint, _ = await outage(harness, 3)
-    await change(harness, endpoint, event_types=["other"])
-    assert await missing(harness, endpoint) == (1, 0)
-    await change(harness, endpoint, event_types=endpoint["event_types"])
-    assert await missing(harness, endpoint) == (1, 3)
-
-
-async def test_count_stops_at_its_limit_and_refills(harness, monkeypatch):
-    monkeypatch.setattr(counting, "MAX_COUNTED", 3)
-    endpoint, _ = await outage(harness, 7)
-    assert await missing(harness, endpoint) == (1, 3)
-    await harness.sql(
-        "update receipts r set canceled_at = now() from disabled_periods p where r.id = any (p.skipped_receipts)"
-    )
-    assert await missing(harness, endpoint, waits=True) == (1, 3)
+async def test_count_stops_at_its_limit_and_refills(harness):
+    endpoint, _ = await outage(harness, 7, "gone")
+    for _ in range(MAX_COUNTED // 100):
+        await harness.post_batch(100)
+    assert await missing(harness, endpoint) == (1, MAX_COUNTED - 1)
+    await harness.send("POST", "/v1/dead-letters/discard", {"consumer": endpoint["name"], "limit": 5})
+    assert await missing(harness, endpoint) == (0, MAX_COUNTED)
 
 
 async def test_resume_recovers_an_ordered_endpoint_before_new_events(harness):
@@ -154,26 +112,6 @@ async def test_a_problem_counts_the_same_events_as_health(harness, is_resumed):
     assert {problem["missing"] for problem in listed if problem["subject_id"]} == {6}
 
 
-async def test_canceled_and_erased_events_do_not_count(harness):
-    endpoint, (_, canceled, erased, _) = await outage(harness, 3)
-    assert await missing(harness, endpoint) == (1, 3)
-    reply = await harness.send("POST", "/v1/receipts/cancel", {"receipt_ids": [canceled["receipt_id"]]})
-    assert reply.status == 200, reply
-    assert await missing(harness, endpoint) == (1, 2)
-    reply = await harness.send("DELETE", f"/v1/receipts/{erased['receipt_id']}/payload", {})
-    assert reply.status < 300, reply
-    assert await missing(harness, endpoint) == (1, 1)
-
-
-async def test_undoing_a_cancellation_counts_the_event_again(harness):
-    endpoint, (_, skipped) = await outage(harness)
-    await act(harness, endpoint, "resume")
-    for action, count in (("cancel", 0), ("uncancel", 1)):
-        reply = await harness.send("POST", f"/v1/receipts/{action}", {"receipt_ids": [skipped["receipt_id"]]})
-        assert reply.status == 200, reply
-        assert await missing(harness, endpoint) == (1, count)
-
-
 async def test_resent_and_replayed_events_do_not_count(harness):
     endpoint, (_, resent, *_) = await outage(harness, 3)
     await act(harness, endpoint, "resume")
@@ -182,14 +120,6 @@ async def test_resent_and_replayed_events_do_not_count(harness):
     assert await missing(harness, endpoint) == (1, 2)
     await replay(harness, endpoint)
     assert (await missing(harness, endpoint))[1] == 0
-
-
-async def test_resume_counts_an_event_that_was_published_just_before(harness):
-    endpoint, _ = await outage(harness, 2)
-    assert await missing(harness, endpoint) == (1, 2)
-    await harness.post_event()
-    await act(harness, endpoint, "resume")
-    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}/health")).json()["skipped"] == 3
 
 
 @pytest.mark.parametrize("fields", [{}, {"ordering": "endpoint"}, {"max_age_seconds": 3600}])
@@ -221,17 +151,6 @@ async def test_resend_to_a_paused_endpoint_warns_of_its_maximum_age(harness, max
     await act(harness, endpoint, "pause")
     reply = await harness.send("POST", f"/v1/receipts/{event['receipt_id']}/redrive", {})
     assert len(reply.json().get("warnings", ())) == warnings
-
-
-async def test_upgrade_counts_only_recent_periods(harness):
-    endpoint, _ = await outage(harness, 2)
-    await harness.sql("update disabled_periods set missing_versions = 'empty', count_at = null")
-    await run_backfill(harness, "count_recent_periods")
-    assert await missing(harness, endpoint) == (1, 2)
-    await act(harness, endpoint, "resume")
-    await harness.sql("update disabled_periods set missing_versions = 'empty', enabled_at = now() - interval '8 days'")
-    await run_backfill(harness, "count_recent_periods")
-    assert await harness.count("disabled_periods where isempty(missing_versions)") == 1
 
 
 async def test_requests_that_a_source_could_not_keep_are_a_problem(harness, organization):

@@ -143,6 +143,8 @@ def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
     if group["consumer"]:
         arguments += ["--endpoint", group["consumer"]]
     arguments += ["--reason", group["reason"]]
+    if group["reason"] == "endpoint_disabled" and group["consumer"] and not group["removed"]:
+        arguments = ["recover", "--endpoint", group["consumer"]]  # Unlike a resend, this enables the endpoint.
     count_field = "count_at_least" if group["more"] else "count"
     return {
         "reason": group["reason"],

@@ -1,10 +1,8 @@
 """Test the console's recovery pages."""
 
-import os
 import re
 
 import pytest
-from relay.store.recoveries.skipped import SkippedCounter
 
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
@@ -119,16 +117,18 @@ async def test_preview_after_a_corrected_filter_sends_the_missed_event(harness):
     assert await harness.relay.count("deliveries") == 1
 
 
-async def test_dismissing_clears_only_the_skipped_events(harness, browser):
+@pytest.mark.parametrize(("choice", "left"), [({}, "2"), ({"failed": "yes"}, "1")])
+async def test_dismissing_asks_first_and_takes_only_what_it_counted(harness, browser, choice, left):
     endpoint, _ = await outage(harness.relay, 5, "gone")
-    counter = SkippedCounter(harness.relay.database, os.urandom)
-    while await counter.take_step():
-        pass
     path = f"/console/endpoints/{endpoint['id']}"
     page = await browser.get(path)
     assert page.values("data-missing") == ["6"]
-    assert f"{path}/dismiss" in page.values("action")
+    assert f"{path}/dismiss" in page.values("href")
+    question = await browser.get(f"{path}/dismiss")
+    assert (question.values("data-skipped"), question.values("data-failed")) == (["5"], ["1"])
+    await harness.relay.post_event()
 
-    assert (await browser.post(f"{path}/dismiss")).status == 303
+    (until,) = re.findall(r'name="until" value="([^"]*)"', question.markup)
+    assert (await browser.post(f"{path}/dismiss", {"until": until, **choice})).status == 303
 
-    assert (await browser.get(path)).values("data-missing") == ["1"]
+    assert (await browser.get(path)).values("data-missing") == [left]

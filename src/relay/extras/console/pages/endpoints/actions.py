@@ -153,10 +153,15 @@ async def resume(visit: PageVisit) -> Response:
 
 
 async def show_dismiss(visit: PageVisit) -> Response:
-    label = endpoint_title((await current_endpoint(visit)).value)
-    counted = await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT))
-    url = current_endpoint_url(visit)
-    return visit.page("endpoints/dismiss.html", title="Dismiss missing events", label=label, url=url, counted=counted)
+    endpoint = (await current_endpoint(visit)).value
+    return visit.page(
+        "endpoints/dismiss.html",
+        title="Dismiss missing events",
+        label=endpoint_title(endpoint),
+        endpoint=endpoint,
+        url=current_endpoint_url(visit),
+        counted=await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT)),
+    )
 
 
 async def dismiss(visit: PageVisit) -> Response:

@@ -100,7 +100,7 @@ async def load_flows(visit: PageVisit, sources: Sequence[SourceShown], *, limit:
         for endpoint in flow.endpoints:
             backlog = backlogs.get(endpoint.id)
             if backlog is not None:  # An endpoint that was just deleted has no backlog.
-                rows.append(_row(endpoint, source, flow, backlog.pending, backlog.dead))
+                rows.append(_row(endpoint, source, flow, backlog.pending, backlog.dead + backlog.skipped))
         views.append(
             FlowView(source, provider, status, flow, rows, by_age.index(source.id) % _COLOR_COUNT, is_corrected)
         )
