@@ -6,7 +6,8 @@ from relay.extras.portal.app import create_portal
 from relay.extras.portal.pages.deliveries import routes
 from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.gateway.api.harness import attempt_record
-from tests.services.resending.recoveries import recover
+from tests.services.failures.disabling import act
+from tests.services.resending.recoveries import recover, step
 
 
 async def sign_in(harness, organization):
@@ -51,3 +52,22 @@ async def test_empty_recovery_links_to_resending_past_events(harness, organizati
     recovery = await recover(harness, endpoint=endpoint["id"])
     page = await ada.open("GET", f"{BASE}/recoveries/{recovery['id']}")
     assert f'href="{BASE}/endpoints/{endpoint["id"]}/replay"' in page.markup
+
+
+async def test_resume_and_recovery_offer_what_passed_while_the_endpoint_was_turned_off(harness, organization):
+    ada = await sign_in(harness, organization)
+    endpoint = await harness.create(when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    await harness.post_event()
+    await act(harness, endpoint, "resume")
+    recovery = await recover(harness, since=None, endpoint=endpoint["id"])
+
+    resumed = await ada.open("GET", f"{BASE}/endpoints/{endpoint['id']}?notice=resumed")
+    result = await ada.open("GET", f"{BASE}/recoveries/{recovery['id']}")
+
+    fields = result.form("missing_since")
+    assert resumed.form("missing_since")["missing_since"] == fields["missing_since"]
+    await ada.open("POST", f"{BASE}/endpoints/{endpoint['id']}/recover", fields)
+    while await step(harness):
+        pass
+    assert await harness.count("deliveries where status = 'pending'") == 1

@@ -35,9 +35,6 @@ class RecoveryStore:
         row = await self._database.fetch_one("find_recovered_endpoint", tenant, scope, endpoint_id, name)
         return None if row is None else (row["tenant"], row["id"])
 
-    async def is_disabled_by_user(self, tenant: str, endpoint_id: UUID) -> bool:
-        return bool(await self._database.fetch_value("is_disabled_by_user", tenant, endpoint_id))
-
     async def is_recovering_in_order(self, endpoint_id: UUID) -> bool:
         return bool(await self._database.fetch_value("is_recovering_in_order", endpoint_id))
 

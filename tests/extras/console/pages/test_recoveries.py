@@ -6,6 +6,7 @@ import pytest
 
 from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.test_bulk import create_dead_letters, start
+from tests.services.failures.disabling import act
 from tests.services.resending.recoveries import SINCE, outage, recover, step
 from tests.services.resending.replays import finish
 
@@ -101,17 +102,25 @@ async def test_button_after_a_resume_recovers_the_endpoint(harness):
         assert 'data-fact="oldest"' in page.markup
 
 
-async def test_preview_after_a_corrected_filter_sends_the_missed_event(harness):
+async def test_offer_after_a_corrected_filter_sends_the_missed_event(harness):
     endpoint = await harness.relay.create(filter={"type": "invoice.payd"})
     browser, path = harness.browser(), f"/console/endpoints/{endpoint['id']}"
     await browser.get(f"{path}/filter")
     await harness.relay.post_event()
     saved = await browser.post(f"{path}/filter", {"filter": '{"type": "invoice.paid"}', "save": "yes"})
-    preview = await browser.post(PATH, (await browser.get(saved.location)).form("missing_since"))
+    await browser.post(PATH, (await browser.get(saved.location)).form("missing_since"))
     while await step(harness.relay):
         pass
-    assert await harness.relay.count("deliveries") == 0
-    await browser.post(PATH, (await browser.get(preview.location)).form("missing_since"))
+    assert await harness.relay.count("deliveries") == 1
+
+
+async def test_result_offers_what_passed_while_the_endpoint_was_turned_off(harness, browser):
+    endpoint = await harness.relay.create(when_disabled="skip")
+    await act(harness.relay, endpoint, "disable")
+    await harness.relay.post_event()
+    await act(harness.relay, endpoint, "resume")
+    recovery = await recover(harness.relay, since=None, endpoint=endpoint["id"])
+    await browser.post(PATH, (await browser.get(f"{PATH}/{recovery['id']}")).form("missing_since"))
     while await step(harness.relay):
         pass
     assert await harness.relay.count("deliveries") == 1

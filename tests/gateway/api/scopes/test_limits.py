@@ -80,7 +80,7 @@ async def test_support_recovers_a_gone_endpoint_from_its_page(site):
     await site.admin("DELETE /v1/recoveries/{id}")
     await site.admin("POST /v1/endpoints/{id}/disable")
     assert link not in (await site.send("support", page)).body
-    await site.harness.sql("update disabled_periods set cause = 'gone'")
+    await site.harness.sql("update endpoints set status_cause = 'gone' where status = 'disabled'")
     assert link in (await site.send("support", page)).body
     name = (await site.send("support", "GET /v1/endpoints/{id}")).json()["name"]
     await site.send("support", "POST /console/recoveries", since=site.since, endpoint=name)

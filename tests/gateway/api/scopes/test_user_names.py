@@ -34,7 +34,7 @@ async def test_recovery_names_the_user(site):
         ("user:support", "POST /console/recoveries", "user:", "support@example.com"),
     ):
         await site.admin("POST /v1/endpoints/{id}/disable")
-        await site.harness.sql("update disabled_periods set cause = 'failing'")
+        await site.harness.sql("update endpoints set status_cause = 'failing' where status = 'disabled'")
         await site.send(who, route, since=site.since)
         while await step(site.harness):
             pass

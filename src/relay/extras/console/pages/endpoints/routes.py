@@ -93,6 +93,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         deliveries, links, errors = [], PageLinks(), filter_errors(rejection, ("state", "status"))
     source = await find_source(visit, endpoint.source)
     defaults = await settings.load_defaults(visit.client, driver, endpoint.url, source)
+    is_recoverable = endpoint.state == "disabled" and not await is_disabled_by_user(visit.client, endpoint_id)
     return visit.page(
         "endpoints/detail.html",
         status=400 if errors else 200,
@@ -107,9 +108,9 @@ async def show_endpoint(visit: PageVisit) -> Response:
         may_transform=await may_transform(visit.client, endpoint_id),
         address=mask_endpoint_url(endpoint.url),
         offers=await load_offers(visit.client, endpoint, was_repaired=visit.query(FLASH_PARAMETER) in _AFTER_REPAIR),
-        why=view.blocked_reason(endpoint),
+        why=view.blocked_reason(endpoint, is_recoverable=is_recoverable),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
-        is_recoverable=endpoint.state == "disabled" and not await is_disabled_by_user(visit.client, endpoint_id),
+        is_recoverable=is_recoverable,
         primary=view.primary_action(endpoint, health),
         sections=SECTIONS,
         settings=settings.describe_settings(as_json(endpoint), defaults),
