@@ -67,7 +67,7 @@ async def test_resume_and_recovery_offer_what_passed_while_the_endpoint_was_turn
 
     fields = result.form("missing_since")
     assert resumed.form("missing_since")["missing_since"] == fields["missing_since"]
-    await ada.open("POST", f"{BASE}/endpoints/{endpoint['id']}/recover", fields)
+    await ada.open("POST", f"{BASE}/endpoints/{endpoint['id']}/recover", **fields)
     while await step(harness):
         pass
     assert await harness.count("deliveries where status = 'pending'") == 1

@@ -912,7 +912,6 @@ DiagnosisCode: TypeAlias = Literal[
     "expired",
     "discarded",
     "erased_after_sending",
-    "skipped_while_disabled",
     "no_route",
     "no_subscribers",
     "superseded",
