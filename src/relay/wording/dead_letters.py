@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from relay.domain.endpoints.health import MAX_BACKLOG_COUNT
 from relay.domain.plurals import count_of
 
 OMITS_SKIPPED = "Events that disabled endpoints skipped are left out."
 
 _OBSTACLES = {
-    "endpoint_stopped": "the endpoint is paused or disabled. Resume it, then recover it",
+    "endpoint_stopped": "a user or the receiver stopped the endpoint. Resume it, then recover it",
     "endpoint_disabled": "the endpoint is disabled. Recover it instead, or resume it first",
     "endpoint_removed": "the endpoint was deleted",
     "source_changed": "the endpoint's source has changed since",
@@ -24,7 +23,7 @@ def describe_left_alone(counts: Mapping[str, int]) -> list[str]:
     """Return a sentence for each obstacle that kept dead letters from being resent."""
     sentences = []
     for obstacle, count in counts.items():
-        is_capped = obstacle == "endpoint_stopped" and count >= MAX_BACKLOG_COUNT
-        events = f"{count:,} or more events" if is_capped else count_of(count, "event")
-        sentences.append(f"{events} left alone, because {_OBSTACLES.get(obstacle, obstacle)}.")
+        cause = _OBSTACLES.get(obstacle, obstacle)
+        at_least = "At least " if obstacle == "endpoint_stopped" else ""  # A stopped endpoint's count has a limit.
+        sentences.append(f"{at_least}{count_of(count, 'event')} left alone, because {cause}.")
     return sentences

@@ -181,6 +181,8 @@ RECOVERY = {
     "count": 0,
     "redriven": 0,
     "replayed": 0,
+    "retries": 0,
+    "left_alone": {"endpoint_stopped": 1},
     "endpoints": dict.fromkeys(("found", "recovered", "enabled", "probed", "left_alone"), 0),
 }
 SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
@@ -220,7 +222,7 @@ RESPONSES = {
     f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
     f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
     f"POST /v1/endpoints/{ENDPOINT_ID}/disable": ENDPOINT,
-    f"POST /v1/endpoints/{ENDPOINT_ID}/dismiss": ENDPOINT,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/dismiss": {**ENDPOINT, "dismissed": 1, "more": False},
     f"GET /v1/endpoints/{ENDPOINT_ID}/health": {"id": ENDPOINT_ID, **BACKLOG},
     f"POST /v1/endpoints/{ENDPOINT_ID}/replays": REPLAY,
     "POST /v1/recoveries": RECOVERY,

@@ -163,11 +163,10 @@ async def test_stopped_endpoints_are_repaired(operator):
         while (request := peer.read_request()) is not None:
             peer.respond(next(gone_once, 200) if b"last" in request.body else 200)
 
-    skipped = "skipped_while_disabled"
     with ScriptedServer(respond) as receiver:
         endpoint = operator.post("endpoints", tenant, name="erp", url=receiver.url(), when_disabled="skip")["id"]
         async with operator.assistant(key=key) as assistant:
-            for action, code in (("pause", "paused"), ("disable", skipped), ("gone", skipped)):
+            for action, code in (("pause", "paused"), ("gone", "endpoint_disabled")):
                 if action == "gone":
                     await disable_by_410(operator, tenant, endpoint)
                 else:

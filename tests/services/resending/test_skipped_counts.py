@@ -37,13 +37,13 @@ async def run_jobs(harness):
         pass
 
 
-@pytest.mark.parametrize("cause", ["failing", "gone"])
-async def test_events_are_missing_until_a_recovery_sends_them(harness, cause):
+@pytest.mark.parametrize(("cause", "counts"), [("failing", (0, 6)), ("gone", (1, 5))])
+async def test_events_are_missing_until_a_recovery_sends_them(harness, cause, counts):
     endpoint, events = await outage(harness, 5, cause)
-    assert await missing(harness, endpoint) == (1, 5)
+    assert await missing(harness, endpoint) == counts
     await act(harness, endpoint, "resume")
     await run_jobs(harness)
-    assert await missing(harness, endpoint) == (1, 5)
+    assert await missing(harness, endpoint) == counts
     shown = await recover(harness, since=None, endpoint=endpoint["id"])
     assert (shown["count"], shown["since"]) == (6, None)
     assert (await pending(harness, endpoint)).keys() == {event["receipt_id"] for event in events}
@@ -95,8 +95,8 @@ async def test_only_a_named_recovery_ends_a_hold(harness, is_named):
 
 @pytest.mark.parametrize(("cause", "problems"), [("failing", ["dead_letters"]), ("manual", [])])
 async def test_only_what_relay_skipped_is_a_problem(harness, cause, problems):
-    endpoint, _ = await outage(harness, 2, cause)
-    await harness.sql("update deliveries set discarded_at = now()")
+    endpoint, (backlog, *_) = await outage(harness, 2, cause)
+    await harness.send("POST", "/v1/dead-letters/discard", {"receipt_id": backlog["receipt_id"]})
     await act(harness, endpoint, "resume")
     listed = (await harness.get("/v1/signals")).json()["problems"]
     assert [problem["kind"] for problem in listed if problem["subject_id"]] == problems
@@ -113,7 +113,7 @@ async def test_a_problem_counts_the_same_events_as_health(harness, is_resumed):
 
 
 async def test_resent_and_replayed_events_do_not_count(harness):
-    endpoint, (_, resent, *_) = await outage(harness, 3)
+    endpoint, (_, resent, *_) = await outage(harness, 3, "gone")
     await act(harness, endpoint, "resume")
     reply = await harness.send("POST", f"/v1/receipts/{resent['receipt_id']}/redrive", {"consumer": endpoint["name"]})
     assert reply.status < 300, reply

@@ -118,7 +118,7 @@ def test_large_redrive_skips_letters_that_fail_again(offline: Shell) -> None:
     with scripted(without_tenants(FakeDeadLetterApi(23_400, failing_again=100))) as api:
         offline.environment["RELAY_URL"] = api.url
         assert offline.run_json("events", "resend", "--state", "dead")["count"] == 23_400
-    assert len([call for call in api.calls if call.path.startswith("/v1/dead-letters?")]) == 1
+    assert len([call for call in api.calls if call.path.startswith("/v1/dead-letters?")]) == 2
 
 
 def test_redrive_stops_when_all_letters_fail_again(offline: Shell) -> None:
@@ -165,6 +165,8 @@ def test_error_midway_reports_progress(offline: Shell) -> None:
 
 def test_concurrent_redrive_does_not_cause_endless_loop(offline: Shell) -> None:
     def respond(call: Call) -> ScriptedResponse:
+        if call.method == "GET":
+            return 200, {"data": [], "next_cursor": None}
         count = 5 if call.body.get("dry_run") else 0
         return 202, {"dry_run": not call.key, "count": count if call.key else 5, "more": bool(call.key)}
 
@@ -178,6 +180,8 @@ def test_cursor_is_followed_past_empty_batches(offline: Shell) -> None:
     responses = [(0, "a"), (0, "b"), (0, "c"), (0, "d"), (5, None)]
 
     def respond(call: Call) -> ScriptedResponse:
+        if call.method == "GET":
+            return 200, {"data": [], "next_cursor": None}
         if call.body.get("dry_run"):
             return 202, {"dry_run": True, "count": 5, "more": False, "next_cursor": None}
         count, cursor = responses.pop(0)

@@ -18,26 +18,40 @@ def send_three(shell, event_type):
         shell.run_json("send", event_type)
 
 
-def skip_three(shell, name):
-    """Leave an active endpoint that skipped three events."""
-    create(shell, name)
-    shell.run_json("endpoints", "disable", name)
+def skip_three(relay, shell, name):
+    """Leave an active endpoint that failed one event, and then skipped three."""
+    options = ("--name", name, "--event-type", name, "--when-disabled", "skip")
+    shell.run_json("endpoints", "create", f"{relay.started['receiver']}/status/410", *options)
+    shell.run("events", "show", shell.run_json("send", name)["receipt_id"], "--watch")
     send_three(shell, name)
     shell.run_json("endpoints", "resume", name)
 
 
-def test_resumed_endpoint_shows_its_missing_events_and_their_recovery(shell):
-    skip_three(shell, "resumed-skipper")
+def test_resumed_endpoint_shows_its_missing_events_and_their_recovery(relay, shell):
+    skip_three(relay, shell, "resumed-skipper")
     text = run_on_terminal(shell, "endpoints", "show", "resumed-skipper", columns=40)
     assert re.search(r"^skipped +3\b", text, re.MULTILINE)
     [recover] = re.findall(r"`relay (recover .*)`", text)
-    assert shell.run_json(*shlex.split(recover), "--dry-run")["count"] == 3
+    assert shell.run_json(*shlex.split(recover), "--dry-run")["count"] == 4
 
 
-def test_dismissing_counts_the_skipped_events(shell):
-    skip_three(shell, "dismisser")
+def test_dismissing_counts_the_skipped_events(relay, shell):
+    skip_three(relay, shell, "dismisser")
     assert "3" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser").split()
     assert "0" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser").split()
+    assert shell.run_json("endpoints", "dismiss", "dismisser", "--failed")["dismissed"] == 1
+
+
+def test_dead_letter_commands_say_what_they_leave_out(relay, shell):
+    skip_three(relay, shell, "left-out")
+    for command in (
+        ("dlq", "list"),
+        ("dlq", "discard", "--dry-run"),
+        ("events", "resend", "--state", "dead", "--dry-run"),
+    ):
+        assert "endpoint_disabled" in run_on_terminal(shell, *command, "--type", "left-out")
+    assert shell.run_json("dlq", "discard", "--dry-run", "--type", "left-out")["count"] == 1
+    assert shell.run_json("dlq", "discard", "--dry-run", "--endpoint", "left-out")["count"] == 4
 
 
 def test_pausing_counts_the_waiting_events(shell):
