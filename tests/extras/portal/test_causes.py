@@ -327,11 +327,11 @@ CASES = {
             repair=partial(Scene.change, max_age_seconds=None),
         )
     ),
-    "disabled by a person (skip)": Case(["disabled"], "resume", SKIP, produce=before("disable")),
+    "disabled by a person (skip)": Case(["disabled"], "enable", SKIP, produce=before("disable")),
     "disabled by a person (hold)": Case(["held_while_disabled"], "enable", HOLD, produce=before("disable")),
     "disabled by 410": Case(["http_410", "permanent_failure"], "recover", behavior=status(410)),
     "held after 410": Case(["held_while_disabled"], "recover", HOLD, status(410), second_event("dead")),
-    "skipped after 410": Case(["disabled"], "recover", SKIP, status(410), second_event("dead")),
+    "skipped after 410": Case(["endpoint_disabled"], "recover", SKIP, status(410), second_event("dead")),
     "disabled by time": slow(
         Case(
             ["http_500", "endpoint_disabled"],

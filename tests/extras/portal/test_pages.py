@@ -339,16 +339,17 @@ async def test_recover_enables_the_endpoint_and_sends_what_it_missed(harness, or
     started = await ada.open("POST", f"{BASE}/endpoints/{{id}}/recover")
 
     shown = await finish(harness, "/v1" + started.location.removeprefix(BASE))
-    assert (shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (2, 1, 1)
+    assert (shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (3, 0, 1)
 
 
-async def test_recover_sends_what_a_manual_disabling_missed(harness, organization):
+async def test_recover_sends_the_backlog_that_a_manual_disabling_ended(harness, organization):
     token = (await new_session(organization))["token"]
     organization.act_in("ada")
     endpoint = await harness.create(when_disabled="skip")
     ada = Customer(create_portal(harness.api.state.deps), token, {})
     path = f"{BASE}/endpoints/{endpoint['id']}"
-    missed = [await disable(harness, endpoint, "manual"), await harness.post_event()]
+    backlog = await disable(harness, endpoint, "manual")
+    await harness.post_event()
     markup = (await ada.open("GET", path)).markup
     assert ('data-cause="disabled_by_user"' in markup, f"{path}/recover" in markup) == (True, False)
     assert cause("disabled").label in (await ada.open("GET", f"{BASE}/deliveries")).texts("data-note")
@@ -357,10 +358,10 @@ async def test_recover_sends_what_a_manual_disabling_missed(harness, organizatio
     assert cause("disabled").label in (await ada.open("GET", f"{BASE}/deliveries")).texts("data-note")
     started = await ada.open("POST", f"{path}/recover")
     await finish(harness, "/v1" + started.location.removeprefix(BASE))
-    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+    assert (await pending(harness, endpoint)).keys() == {backlog["receipt_id"]}
 
 
-async def test_new_subscription_sends_earlier_events_only_after_a_preview(harness, organization):
+async def test_new_subscription_offers_to_send_earlier_events(harness, organization):
     token = (await new_session(organization))["token"]
     organization.act_in("ada")
     endpoint = await harness.create(event_types=["paid"])
@@ -370,16 +371,16 @@ async def test_new_subscription_sends_earlier_events_only_after_a_preview(harnes
     await harness.post_event()
     await harness.send("PATCH", f"/v1/endpoints/{endpoint['id']}", {"event_types": ["invoice.paid"]})
     posted = await ada.open("POST", f"{path}/resume")
-    for queued in (0, 1):
-        page = await ada.open("GET", posted.location)
-        form = page.markup.partition(f'action="{path}/recover"')[2].partition("</form>")[0]
-        fields = dict(re.findall(r'name="(\w+)" value="([^"]*)"', form))
-        posted = await ada.open("POST", f"{path}/recover", **fields)
-        await finish(harness, "/v1" + posted.location.removeprefix(BASE))
-        assert len(await pending(harness, endpoint)) == queued
+    page = await ada.open("GET", posted.location)
+    assert await pending(harness, endpoint) == {}
+    form = page.markup.partition(f'action="{path}/recover"')[2].partition("</form>")[0]
+    fields = dict(re.findall(r'name="(\w+)" value="([^"]*)"', form))
+    started = await ada.open("POST", f"{path}/recover", **fields)
+    await finish(harness, "/v1" + started.location.removeprefix(BASE))
+    assert len(await pending(harness, endpoint)) == 1
 
 
-@pytest.mark.parametrize("cause", ["failing", "manual"])
+@pytest.mark.parametrize("cause", ["failing", "gone"])
 async def test_button_after_a_resume_sends_what_was_missed(harness, organization, cause):
     token = (await new_session(organization))["token"]
     organization.act_in("ada")

@@ -38,7 +38,6 @@ exact_duration, readable_reason = durations.exact_duration, durations.readable_r
 ERASED = Status("Erased", "wait")
 """The status of an event whose payload was erased before it reached every endpoint."""
 
-SKIPPED = Status("Skipped an endpoint", "warn")
 """The status of an event that an endpoint missed while it was disabled."""
 
 FAILING = Status("Failing", "bad", "Deliveries to this endpoint are failing.")

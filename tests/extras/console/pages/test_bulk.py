@@ -17,6 +17,7 @@ from relay.store.jobs.steps import StepFailed
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
 from tests.extras.console.pages.event_list import HOSTILE, listed
 from tests.extras.console.pages.test_dead_letters import PATH, dead_letter_pending
+from tests.services.resending.recoveries import outage
 from tests.support.volumes import simulated_volume
 
 REDRIVE = f"{PATH}/redrive"
@@ -126,19 +127,32 @@ async def test_confirmation_explains_what_cannot_be_redriven(harness: ConsoleHar
     await harness.relay.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
     page = await get_page(browser)
     assert page.values("data-counted") == ["2"]
-    assert page.values("data-left-over") == ["2"]
+    assert page.values("data-left-alone") == ["endpoint_removed:2"]
     assert page.values("data-removed") == ["ledger"]
 
 
-@pytest.mark.parametrize(("max_counted", "left_over"), [(3, "1"), (2, "unknown")])
-async def test_remainder_for_type_filter_is_counted_only_below_limit(
-    harness: ConsoleHarness, max_counted: int, left_over: str
-) -> None:
+async def test_only_matches_count_as_left_alone(harness: ConsoleHarness, browser: Browser) -> None:
     for event_type in ("usual.one", "usual.one", "rare.one"):
         await harness.relay.post_event(event_type)
-    assert (await get_page(browser_with(harness, max_counted=max_counted), type="rare.one")).values(
-        "data-left-over"
-    ) == [left_over]
+    assert (await get_page(browser, type="rare.one")).values("data-left-alone") == ["no_route:1"]
+
+
+async def test_confirmation_and_list_say_that_they_omit_skipped_events(harness, browser) -> None:
+    await outage(harness.relay, 3, "gone")
+    page = await get_page(browser)
+    assert (page.values("data-counted"), page.values("data-left-alone")) == (["0"], ["endpoint_disabled:1"])
+    listed = await browser.get("/console/dead-letters")
+    assert "data-omits-skipped" in page.markup
+    assert "data-omits-skipped" in listed.markup
+    assert "/console/dead-letters?reason=endpoint_disabled" in listed.values("href")
+
+
+async def test_dead_letter_of_a_deleted_endpoint_offers_no_resend(harness, browser) -> None:
+    endpoint, _ = await outage(harness.relay, 1, "gone")
+    for is_deleted in (False, True):
+        links = (await browser.get("/console/dead-letters")).values("href")
+        assert any("/redrive?" in link and "receipt_id" in link for link in links) is not is_deleted
+        await harness.relay.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
 
 
 async def test_no_button_when_nothing_can_be_redriven(harness: ConsoleHarness, browser: Browser) -> None:

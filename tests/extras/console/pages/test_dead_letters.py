@@ -124,7 +124,7 @@ async def test_dead_letter_shows_its_most_specific_cause(harness, browser, reaso
     await harness.relay.post_event("invoice.paid")
     await dead_letter_pending(harness, reason)
     await harness.relay.sql("update deliveries set last_error = $1", last_error)
-    page = await browser.get(PATH)
+    page = await browser.get(f"{PATH}?consumer=ledger")
     assert page.values("data-cause") == [cause]
     assert all(each in page.text for each in ("invoice.paid", "ledger", " 3 "))
 

@@ -4,11 +4,12 @@ from itertools import combinations
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.lifecycle import DeliveryState, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.extras.ui.wording import SKIPPED
-from relay.store.history import statuses
+from relay.extras.ui.wording import STATES
+from tests.services.failures.disabling import act
 from tests.services.receipts.diagnosis import Case
+from tests.services.resending.recoveries import outage
 from tests.services.resending.replays import replay
 from tests.support.failing import exhaust, fail, fail_for, succeed
 
@@ -66,47 +67,23 @@ async def test_event_with_two_endpoints(harness, browser, states):
 
 
 @pytest.mark.parametrize("unrouted", ["close", "dead_letter"])
-@pytest.mark.parametrize(
-    "condition", [{"event_types": ["order.*"]}, {"channels": ["eu"]}, {"filter": {"data": {"type": "order.paid"}}}]
-)
-async def test_only_an_event_that_the_disabled_endpoint_wanted_skipped_it(harness, browser, unrouted, condition):
+async def test_skipped_event_has_failed_until_it_is_sent(harness, browser, unrouted):
     await harness.relay.sql("update tenants set unrouted = $1", unrouted)
-    case = Case(harness.relay)
-    unwanted = await case.start("disable", when_disabled="skip", **condition)
-    assert await shared_badge(browser, unwanted) != SKIPPED.label
-    wanted = await harness.relay.post_event("order.paid", relay_channels="eu")
-    assert await shared_badge(browser, wanted) == SKIPPED.label
-    await case.act("resume")
-    await replay(harness.relay, case.endpoint, mode="missing")
+    endpoint, (_, skipped) = await outage(harness.relay, 1, "gone")
+    assert await shared_badge(browser, skipped) == STATES[DeliveryState.DEAD].label
+    await act(harness.relay, endpoint, "resume")
+    await replay(harness.relay, endpoint, mode="missing")
     await succeed(harness.relay)
-    assert await shared_badge(browser, wanted) != SKIPPED.label
+    assert await shared_badge(browser, skipped) == STATES[DeliveryState.DELIVERED].label
 
 
-async def test_canceled_event_is_not_listed_as_skipped(harness, browser):
-    await harness.relay.create(name="active")
-    event = await Case(harness.relay).start("disable", when_disabled="skip")
-    await harness.relay.send("POST", "/v1/receipts/cancel", {"receipt_ids": [event["receipt_id"]]})
-    assert SKIPPED.label not in (await browser.get("/console/events")).texts(BADGE)
-
-
-@pytest.mark.parametrize(("condition", "expected"), [({"filter": {"data": {"type": "order.paid"}}}, 2), ({}, 3)])
-async def test_list_reads_a_bounded_amount_for_filters(harness, browser, monkeypatch, condition, expected):
-    monkeypatch.setattr(statuses, "MAX_FILTERED_BYTES", 2 * len('{"type": "order.paid"}'))
-    await Case(harness.relay).start("disable", when_disabled="skip", event_types=["order.*"], **condition)
-    for _ in range(3):
-        await harness.relay.post_event("order.paid")
-    assert (await browser.get("/console/events")).texts(BADGE).count(SKIPPED.label) == expected
-
-
-async def test_pages_give_the_time_before_disabling_in_days(harness, browser):
+async def test_endpoint_page_gives_the_time_before_disabling_in_days(harness, browser):
     case = Case(harness.relay)
     await case.start(when_disabled="skip", disable_after_seconds=259_200)
     await fail(harness.relay)
     await fail_for(harness.relay, 259_201)
-    missed = await case.post()
     endpoint = f"endpoints/{case.endpoint['id']}"
     assert "259200 s" in (await harness.relay.get(f"/v1/{endpoint}")).json()["state_reason"]
-    for path in (endpoint, f"receipts/{missed['receipt_id']}"):
-        text = (await browser.get(f"/console/{path}")).text
-        assert "for 3 days" in text
-        assert "259200" not in text
+    text = (await browser.get(f"/console/{endpoint}")).text
+    assert "for 3 days" in text
+    assert "259200" not in text

@@ -72,7 +72,7 @@ async def test_every_list_marks_only_the_test(harness, browser):
     endpoint = f"endpoints/{case.endpoint['id']}"
     await case.call("POST", f"/v1/{endpoint}/test")
     await STEPS["die"](case)
-    for path in ("receipts", f"{endpoint}/deliveries", "dead-letters"):
+    for path in ("receipts", f"{endpoint}/deliveries"):
         assert [each["test"] for each in await harness.relay.pages(f"/v1/{path}")] == [True, False]
-    for path in ("events", f"{endpoint}?state=dead", "dead-letters"):
+    for path in ("events", endpoint):
         assert (await browser.get(f"/console/{path}")).markup.count("<span data-test>") == 1

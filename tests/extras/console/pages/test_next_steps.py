@@ -79,7 +79,7 @@ async def test_form_keeps_its_values_once_the_backlog_is_gone(harness, browser):
     assert (await browser.get(f"{path}?limits=9000")).status == 400
 
 
-async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(harness, browser, organization):
+async def test_event_for_a_turned_off_endpoint_is_listed_as_not_sent_until_it_is_resent(harness, browser, organization):
     relay = harness.relay
     endpoint = await relay.create(when_disabled="skip", event_types=["invoice.*"])
     await relay.post_event("invoice.paid")
@@ -87,7 +87,6 @@ async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(har
     await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/disable")
     earlier = (await relay.post_event("invoice.paid"))["receipt_id"]
     skipped = (await relay.post_event("invoice.paid"))["receipt_id"]
-    event = f"/console/receipts/{skipped}?tenant=ada"
 
     async def not_sent():
         listed = (await relay.get("/v1/receipts?state=not_sent")).json()["data"]
@@ -96,11 +95,8 @@ async def test_skipped_event_is_listed_as_not_sent_until_its_button_sends_it(har
         return [receipt["receipt_id"] for receipt in listed]
 
     assert await not_sent() == [skipped, earlier, unmatched]
-    assert links(await browser.get(event), f"{endpoint['id']}/resume")
     await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/resume")
-    (button,) = links(await browser.get(event), "/replays")
-    form = form_fields(await browser.get(button))
-    await browser.post(f"/console/endpoints/{endpoint['id']}/replays?tenant=ada", form)
+    await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "missing"})
     await finish(relay)
     assert await not_sent() == [unmatched]
     for narrowed in ("consumer=main", "delivery_state=dead"):

@@ -120,6 +120,7 @@ class Row:
     dead: int
     dead_url: str
     is_recoverable: bool
+    skipped: int = 0
 
 
 class Statistic(NamedTuple):
@@ -234,7 +235,7 @@ def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary
 
 def _row_order(row: Row) -> tuple[bool, bool, int, Link]:
     """Sort the tenant's own endpoints first, then critical ones, then by the most undelivered events, then by name."""
-    return row.customer is not None, row.status.tone != "bad", -(row.pending + row.dead), row.endpoint
+    return row.customer is not None, row.status.tone != "bad", -(row.pending + row.dead + row.skipped), row.endpoint
 
 
 def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> Status | None:
@@ -292,7 +293,8 @@ def _row(tenant: str, endpoint: EndpointSummary, status: Status, error: str | No
         error=error,
         since=endpoint.failing_since.isoformat() if endpoint.failing_since else None,
         pending=endpoint.pending,
-        dead=endpoint.dead + endpoint.skipped,
+        dead=endpoint.dead,
+        skipped=endpoint.skipped,
         dead_url=tenant_url(dead_letters_url(endpoint.name), customer),
         is_recoverable=endpoint.is_recoverable,
     )
