@@ -43,7 +43,7 @@ async def test_a_new_prefix_names_the_endpoints_that_it_leaves_behind(harness, s
     assert [each.split(":")[0] for each in warnings] == ["filtered", "archive"]
 
 
-@pytest.mark.parametrize(("when_disabled", "count"), [("hold", 0), ("skip", 1)])
+@pytest.mark.parametrize(("when_disabled", "count"), [("hold", 0), ("skip", 2)])
 async def test_disabling_the_last_handler_warns_if_it_skips_events(harness, source, when_disabled, count):
     path = f"/v1/endpoints/{source['endpoint']['id']}"
     await harness.send("PATCH", path, {"when_disabled": when_disabled})
