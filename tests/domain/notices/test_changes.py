@@ -612,3 +612,14 @@ def test_only_a_delivered_backlog_has_caught_up(state, expected):
 
 def test_dismissed_failures_are_no_outage():
     assert Listener().hear(10, failing(0, fails_one_new_event=True, has_dismissed_failures=True)) == []
+
+
+@pytest.mark.parametrize("is_customer", [False, True])
+def test_turning_off_is_reported_once_and_then_forgotten(is_customer):
+    listener = Listener(is_customer=is_customer)
+    disabled = WatchedEndpoint(ID, "ledger", is_active=False, failing_since=at(0), disabled_at=at(0))
+    assert listener.hear(1, disabled) == ["endpoint_disabled"]
+    turned_off = replace(disabled, is_turned_off=True, disabled_at=at(90 * DAY))
+    assert [listener.hear(day * DAY, turned_off) for day in (90, 92)] == [["endpoint_disabled"], []]
+    assert listener.hear(98 * DAY, replace(turned_off, disabled_at=None)) == []
+    assert listener.memory.reports == {}

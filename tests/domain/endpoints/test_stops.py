@@ -1,0 +1,34 @@
+"""Test what follows from the cause of an endpoint's pause or disabling."""
+
+from uuid import uuid4
+
+import pytest
+
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState
+from relay.domain.endpoints.stops import StopCause, stop_reason
+from relay.domain.ids import EPOCH
+
+
+@pytest.mark.parametrize("cause", StopCause)
+def test_only_a_failure_counts_as_relays_disabling(cause):
+    endpoint = Endpoint(
+        id=uuid4(),
+        tenant="acct_a",
+        revision=1,
+        config=EndpointConfig(name="shop", url="https://example.com"),
+        state=EndpointState.DISABLED,
+        state_reason=None,
+        state_cause=cause.value,
+        closed_by=None,
+        opens_at=None,
+        health=None,
+        previous_secret_expires_at=None,
+        created_at=EPOCH,
+        updated_at=EPOCH,
+    )
+    assert endpoint.is_disabled_by_relay is (cause in ("failing", "gone"))
+
+
+def test_only_a_users_pause_has_no_reason():
+    assert stop_reason(EndpointState.PAUSED, StopCause.MANUAL) is None
+    assert stop_reason(EndpointState.PAUSED, StopCause.IMPORT) is not None
