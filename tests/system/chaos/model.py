@@ -232,6 +232,8 @@ class Generation:
             self.is_unblocked = not self.endpoint.blocks_behind(self.event)
         self.outcome = outcome
         self.has_died |= outcome not in COMPLETED
+        if self.event.type == TEST_TYPE and self.is_dead_letter:
+            self.discarded_at = self.finished_at
 
 
 @dataclass(eq=False)

@@ -4,7 +4,14 @@ from dataclasses import replace
 
 from relay.domain.delivery.backoff import DEFAULT, planned_retries
 from relay.domain.delivery.vendor_retries import vendor_policy
-from tests.system.chaos.model import BLOCKING_REASONS, COMPLETED, RETRY_BASE_SECONDS, RETRY_WINDOW_SECONDS, UNFINISHED
+from tests.system.chaos.model import (
+    BLOCKING_REASONS,
+    COMPLETED,
+    RETRY_BASE_SECONDS,
+    RETRY_WINDOW_SECONDS,
+    TEST_TYPE,
+    UNFINISHED,
+)
 from tests.system.chaos.responses import PERMANENT, SUCCESS
 from tests.system.chaos.timeline import NEVER
 
@@ -51,7 +58,8 @@ def outcomes_are_true(view):
     endpoint, shown = view
     for event, row in shown.items():
         latest, outcome = endpoint.latest(event), outcome_of(row)
-        is_discarded = outcome == "erased" or latest.discarded_at != NEVER
+        is_failed_test = event.type == TEST_TYPE and row["status"] == "dead"
+        is_discarded = outcome == "erased" or is_failed_test or latest.discarded_at != NEVER
         has_same_id = all(each.headers["relay-delivery-id"] == row["id"] for each in endpoint.arrivals_of(event))
         if not _is_true(latest, outcome) or bool(row["discarded_at"]) != is_discarded or not has_same_id:
             yield f"{latest} is shown as {row}, despite {latest!r} and {latest.arrivals}"

@@ -195,7 +195,8 @@ def recovering(world, endpoints, *, covers_the_past=True, enables=None, missing_
         if missing_since:
             body["missing_since"] = missing_since.isoformat()
         yield body, jobs
-    count = sum(world.wait_for_job(None, f"recoveries/{job['id']}")["count"] for job in jobs)
+    results = [world.wait_for_job(None, f"recoveries/{job['id']}") for job in jobs]
+    count = sum(each["count"] + each["retries"] for each in results)
     expect("jobs_count_their_work", count, sum(each.confirm(world, at) for each in selections), "the recovery")
 
 
