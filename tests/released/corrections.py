@@ -8,6 +8,12 @@ BREAKS = {
     "`--endpoint`, `--state` and `--status`": [
         f"command_options: relay events *cancel {flag}*" for flag in ("--endpoint", "--consumer", "--state", "--status")
     ],
+    "`skipped_while_disabled`": ["openapi: * enum skipped_while_disabled"],
+    "`skipped_endpoint`": [
+        "openapi: * $.skipped_endpoint*",
+        "openapi_schema_names: SkippedEndpointShown",
+        "command_output: * $.skipped_endpoint*",
+    ],
 }
 """The deliberate breaks of the latest release's interface.
 

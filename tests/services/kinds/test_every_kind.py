@@ -310,7 +310,8 @@ async def test_bulk_resends(site, row):
         await site.finish_jobs()
         if job := re.search("replays|recoveries", row):
             counted = await site.admin(f"GET /v1/{job[0]}/{counted['id']}")
-        assert (counted["count"], await site.resent(deliveries)) == (len(BULK_RESENDS[row]), set())
+        count = counted["count"] + counted.get("retries", 0)
+        assert (count, await site.resent(deliveries)) == (len(BULK_RESENDS[row]), set())
     await site.call("POST", row, **fields)
     await site.finish_jobs()
     assert await site.resent(deliveries) == BULK_RESENDS[row]

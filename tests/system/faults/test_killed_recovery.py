@@ -6,6 +6,7 @@ import signal
 
 import asyncpg
 
+from relay.store.replays.steps import PAGE_SIZE
 from tests.support.installation import SHORT_LEASE, UNLIMITED, api, eventually, kill
 from tests.system.chaos.model import Customer, Endpoint
 from tests.system.chaos.receiver import Receiver
@@ -13,13 +14,13 @@ from tests.system.chaos.responses import GONE, OK
 
 DEADLINE = 120.0
 
-# Block the second page's step at its last write, when it has already inserted its deliveries.
+# Block the second page's step at its last write, when it has already queued its deliveries.
 BLOCK_SECOND_PAGE = """
     select pg_advisory_lock(1);
     create function block() returns trigger language plpgsql set lock_timeout = 0 as
         $$ begin perform pg_advisory_xact_lock(1); return new; end $$;
     create trigger block before update on recoveries for each row
-        when (old.counts -> 'replayed' > '0' and new.counts <> old.counts) execute function block();
+        when (old.counts -> 'redriven' > '0' and new.counts <> old.counts) execute function block();
 """
 IS_BLOCKED = "select count(*) from pg_locks where locktype = 'advisory' and objid = 1 and not granted"
 
@@ -29,12 +30,10 @@ async def test_killed_recovery_finishes_in_order(installation):
     installation.environment["RELAY_URL"] = gateway.url
     shop, posted = Endpoint("shop", Customer("ada"), "push", ["order.paid"]), []
 
-    def post(count, padding=0, statuses=(OK,)):
-        """Post events for the endpoint, each followed by others that only fill the recovery's pages."""
-        wanted = {"type": "order.paid", "payload": {"statuses": statuses}}
-        batch = [wanted, *[{"type": "other", "payload": 0}] * padding] * count
+    def post(count, statuses=(OK,)):
+        batch = [{"type": "order.paid", "payload": {"statuses": statuses}}] * count
         results = client.post("/v1/events/batch", json=batch).raise_for_status().json()["data"]
-        posted.extend(each["event_id"] for each in results[:: padding + 1])
+        posted.extend(each["event_id"] for each in results)
 
     async def until(sql, *arguments):
         await eventually(lambda: installation.value(sql, *arguments), DEADLINE, sql)
@@ -45,7 +44,7 @@ async def test_killed_recovery_finishes_in_order(installation):
         post(1, statuses=(GONE, OK))
         post(3)
         await until("select status = 'disabled' from endpoints")
-        post(20, padding=30)
+        post(PAGE_SIZE)  # With the earlier ones, these fill more than a page.
 
         holder = await asyncpg.connect(installation.dsn)
         try:

@@ -49,9 +49,11 @@ def diagnoses_are_true(world):
 
 def dead_letters_are_listed(world):
     for customer in world.customers:
-        listed = Counter(
-            (row["event_id"], row["consumer"], row["reason"]) for row in world.rows(customer, "dead-letters")
-        )
+        rows = [
+            *world.rows(customer, "dead-letters"),
+            *world.rows(customer, "dead-letters", reason="endpoint_disabled"),
+        ]
+        listed = Counter((row["event_id"], row["consumer"], row["reason"]) for row in rows)
         latest = [each for event in customer.events for each in _latest(customer, event)]
         expected = Counter((each.event.id, each.endpoint.name, each.outcome) for each in latest if each.is_dead_letter)
         if listed != expected:
