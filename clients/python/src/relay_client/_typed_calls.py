@@ -92,7 +92,7 @@ class Endpoints(Resource):
     def dismiss(
         self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EventsToDismiss]
     ) -> types.EndpointDismissed:
-        """Discard the events that an endpoint has skipped so far, and with `failed`, its other missing events."""
+        """Discard the events that an endpoint has skipped so far, and optionally its other missing events."""
         return cast(
             "types.EndpointDismissed",
             self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/dismiss", json=fields, tenant=tenant),
@@ -408,7 +408,7 @@ class AsyncEndpoints(AsyncResource):
     async def dismiss(
         self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.EventsToDismiss]
     ) -> types.EndpointDismissed:
-        """Discard the events that an endpoint has skipped so far, and with `failed`, its other missing events."""
+        """Discard the events that an endpoint has skipped so far, and optionally its other missing events."""
         return cast(
             "types.EndpointDismissed",
             await self._client.request(
