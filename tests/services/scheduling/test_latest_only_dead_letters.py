@@ -62,7 +62,8 @@ async def resend_in_bulk(latest, way):
     if way == "recovery":
         await recover(harness)
     elif way == "dead letters":
-        assert (await harness.send("POST", "/v1/dead-letters/redrive", SINCE)).status < 300
+        selection = {"consumer": latest.endpoint["name"], **SINCE}
+        assert (await harness.send("POST", "/v1/dead-letters/redrive", selection)).status < 300
     else:
         reply = await harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/replays", SINCE | {"mode": way})
         assert reply.status == 202
@@ -141,7 +142,7 @@ async def test_later_event_replaces_a_bulk_resend_that_fails_again(harness, way,
 async def test_scheduled_event_replaces_a_recovered_retry_at_its_time(harness, latest):
     await latest.post("a1")
     await fail_until_tomorrow(latest, (await latest.claim())["a1"])
-    assert (await recover(harness))["count"] == 1
+    assert (await recover(harness))["retries"] == 1
     await fail_until_tomorrow(latest, (await latest.claim())["a1"])
     await latest.post("b1")
     await latest.post("a2", deliver_in=600)

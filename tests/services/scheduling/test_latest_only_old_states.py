@@ -50,7 +50,7 @@ async def resend(latest, way, **options):
 @pytest.mark.parametrize(
     ("way", "is_upgrade"), [("recovery", False), ("recovery", True), ("dead letters", False), ("missing", False)]
 )
-async def test_missed_event_is_held_back_if_a_later_one_has_lost_its_key(harness, way, is_upgrade):
+async def test_skipped_event_stays_replaced_if_the_later_one_loses_its_key(harness, way, is_upgrade):
     latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
     await latest.post("a1")
     await gone(harness, (await latest.claim())["a1"])
@@ -62,11 +62,12 @@ async def test_missed_event_is_held_back_if_a_later_one_has_lost_its_key(harness
     await latest.erase("a3")
     if is_upgrade:
         await upgrade(harness)
-    assert await resend(latest, way, dry_run=True) == await resend(latest, way) == (2, 1)
+    named = {"reason": "endpoint_disabled"} if way == "dead letters" else {}
+    assert await resend(latest, way, dry_run=True, **named) == await resend(latest, way, **named) == (2, 0)
     assert await latest.drain() == ["a-keyless", "b1"]
     await assert_consistent_through(harness.database)
 
-    await harness.send("POST", f"/v1/receipts/{latest.accepted['a2']['receipt_id']}/redrive")
+    await latest.resend("a2")
     assert await latest.drain() == ["a2"]
 
 
@@ -180,10 +181,12 @@ async def test_dead_letter_is_held_back_if_a_later_event_expired_before_the_opti
     assert (await resend(latest, way), await latest.drain()) == ((1, 0), ["a1"])
 
 
-async def miss_then_deliver(latest):
-    """Leave `a2` and a keyless event unrouted, and deliver `a3`."""
+async def miss_then_deliver(latest, *, is_turned_off=False):
+    """Have `a2` and a keyless event skipped, or unrouted if the endpoint is turned off. Then deliver `a3`."""
     await latest.post("z1", key=None)
     await gone(latest.harness, (await latest.claim())["z1"])
+    if is_turned_off:
+        await latest.harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/disable")
     await latest.post("a2")
     await latest.post("a-keyless", key=None)
     await resume_without_recovery(latest.harness, latest.endpoint)
@@ -204,7 +207,7 @@ async def test_event_that_was_delivered_before_the_option_is_a_missed_ones_succe
 @pytest.mark.parametrize(("endpoint_age", "expected"), [(50, (2, 1)), (0, (3, 0))])
 async def test_missed_event_is_held_back_if_its_successor_may_have_been_pruned(harness, endpoint_age, expected):
     latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
-    await miss_then_deliver(latest)
+    await miss_then_deliver(latest, is_turned_off=True)
     await harness.sql("update endpoints set created_at = now() - make_interval(days => $1)", endpoint_age)
     aged = await backdate(harness.database, [row["id"] for row in await harness.sql("select id from receipts")], 40)
     await prune_day(Retention(harness.database), ids.day_of(aged[0]), 30)

@@ -89,7 +89,7 @@ async def test_only_a_real_event_becomes_a_dead_letter(harness, source, failure,
     events = await failure(harness, endpoint)
 
     assert events is None or len(events) == lost
-    assert len(await harness.pages("/v1/dead-letters")) == lost
+    assert len(await harness.pages("/v1/dead-letters/groups")) == lost
     assert len((await harness.get("/v1/signals")).json()["dead_letter_inflow"]["data"]) == lost
     (receipt,) = await harness.pages("/v1/receipts")
     assert receipt["outcome"] == (None if lost else "closed_incomplete")
