@@ -27,9 +27,10 @@ import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates, replace_lone_surrogates
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
-from relay.domain.schemas.limits import own_patterns, walk_schema
+from relay.domain.schemas.limits import own_patterns
 from relay.domain.schemas.pattern_errors import explain_refusal, is_too_large
 from relay.domain.schemas.patterns import backtracks, for_backtracking_engine, in_native_syntax, without_rust_syntax
+from relay.domain.schemas.subschemas import walk_schema
 from relay.portability.imports import LazyModule
 from relay.web.json_bodies import check_utf8
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer

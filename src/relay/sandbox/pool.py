@@ -6,11 +6,12 @@ Each worker handles one request at a time. Tenants that recently had a slow requ
 slow worker, where they delay only each other. All other tenants use the main worker, which has a spare process ready to
 replace it. Every request finishes, and none affects another's result.
 
-Previews have a third worker, so that a draft can neither delay real events nor move its tenant to the slow worker.
+Previews and examples have a third worker, so that they neither delay real events nor move a tenant to the slow worker.
 """
 
 from __future__ import annotations
 
+import hashlib
 import logging
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -46,6 +47,10 @@ from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
 
+_MAX_CACHED_EXAMPLES = 10_000
+_MAX_EXAMPLE_ERRORS = 10
+_MAX_POINTER_LENGTH = 200
+
 logger = logging.getLogger(__name__)
 
 
@@ -79,6 +84,7 @@ class ValidatorPool:
         self._slow_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
         self._preview_worker = Worker(program, limits)
         self._probation = Probation(limits.probation_requests)
+        self._example_errors: dict[bytes, list[str]] = {}  # By the digest of a schema and an example, oldest first.
 
     async def check_schema(
         self, tenant: str, schema: bytes, *, is_stored: bool = False, is_preview: bool = False
@@ -118,6 +124,24 @@ class ValidatorPool:
     async def preview(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:
         """Validate a payload of up to 1 MiB as `validate` does, on the worker for previews."""
         return _field_errors(await self._submit(tenant, tenant, ValidatePayload(schema, payload), is_preview=True))
+
+    async def check_example(self, tenant: str, schema: bytes, example: bytes) -> Sequence[str]:
+        """Return the JSON Pointers at which a schema rejects a catalog example. Raises `ProblemError` (`overloaded`).
+
+        The schema need not have passed `check_schema`. If it is invalid or too slow, it rejects the whole example.
+        """
+        digest = hashlib.sha256(schema + b"\0" + example).digest()
+        if digest not in self._example_errors:
+            try:
+                checked = await self.check_schema(tenant, schema, is_stored=True, is_preview=True)
+                is_usable = isinstance(checked, AcceptedSchema)
+                pointers = [each.pointer for each in await self.preview(tenant, schema, example)] if is_usable else [""]
+            except ValidationLimitExceeded:
+                pointers = [""]
+            if len(self._example_errors) >= _MAX_CACHED_EXAMPLES:
+                del self._example_errors[next(iter(self._example_errors))]
+            self._example_errors[digest] = [each[:_MAX_POINTER_LENGTH] for each in pointers[:_MAX_EXAMPLE_ERRORS]]
+        return self._example_errors[digest]
 
     async def close(self) -> None:
         """Stop the workers. A later request starts them again."""

@@ -12,7 +12,8 @@ from typing import NamedTuple
 import msgspec
 
 from relay.domain.schemas.ignored import describe_ignored
-from relay.domain.schemas.limits import InvalidSchema, analyze_schema
+from relay.domain.schemas.limits import analyze_schema
+from relay.domain.schemas.references import InvalidSchema
 from relay.portability.resources import limit_memory, sandbox_limit
 from relay.sandbox.child import LIMIT_SIGNAL, prepare_process, serve, set_cpu_timer
 from relay.sandbox.json_schema import (

@@ -14,6 +14,7 @@ from relay.domain.auth.portal import PortalQuota
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.reference import EndpointRef
 from relay.domain.events.routing import TEST_EVENT_TYPE
+from relay.services.catalog_examples import find_examples
 from relay.services.context import Context, command, query
 from relay.services.endpoints.service import load_endpoint
 from relay.services.endpoints.source_links.rules import require_control
@@ -67,7 +68,9 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
 
 async def find_example(ctx: Context, event_type: str) -> bytes | None:
     found = await find_event_type(ctx, event_type)
-    example = None if found is None else found.payload().example
+    if found is None:
+        return None
+    (example,) = await find_examples(ctx, [found])
     return None if example is None else msgspec.json.encode(example)
 
 

@@ -5,7 +5,8 @@ import json
 import pytest
 
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, dialect_of
-from relay.domain.schemas.limits import InvalidSchema, analyze_schema
+from relay.domain.schemas.limits import analyze_schema
+from relay.domain.schemas.references import InvalidSchema
 
 DRAFT_07 = {"$schema": "http://json-schema.org/draft-07/schema#"}
 DRAFT_2019 = {"$schema": "https://json-schema.org/draft/2019-09/schema"}

@@ -53,7 +53,7 @@ def test_deep_or_exponential_schema_is_cut_off(width, count):
 
 def test_values_are_exact_and_bounded():
     (field,) = field_table(b'{"properties": {"a": {"enum": [1.000000000000000001, "b", null]}}}').fields
-    assert field.values == ["1.000000000000000001", '"b"', "null"]
+    assert field.values == ['"b"', "1.000000000000000001", "null"]
     long = "x" * 50_000
     (field,) = table({"properties": {long: {"enum": [long, *range(5_000)]}}}).fields
     assert len(field.values) == MAX_VALUES + 1
@@ -72,5 +72,30 @@ def test_forbidden_field_has_no_row_and_a_container_is_abbreviated():
     assert (field.name, field.values) == ("b", ["{…}", "[…]"])
 
 
+def test_nesting_at_the_limit_is_whole():
+    schema = {}
+    for _ in range(MAX_DEPTH):
+        schema = {"properties": {"a": schema}}
+    assert table(schema).is_whole
+
+
+def test_table_stops_when_its_work_is_used_up():
+    members = [{"properties": {f"f{n}": {} for n in range(500)}} for _ in range(300)]
+    assert not table({"anyOf": members}).is_whole
+
+
+def test_fields_behind_an_id_a_map_and_a_tuple_are_listed():
+    money = {"$id": "https://example.com/money.json", "properties": {"cents": {"type": "integer"}}}
+    total = {"$ref": "https://example.com/money.json"}
+    fields = {"by_tax": {"additionalProperties": total}, "pair": {"prefixItems": [{"type": "string"}, total]}}
+    paths = field_paths(json.dumps({"properties": fields, "$defs": {"money": money}}).encode())
+    assert paths == "by_tax, by_tax.*, by_tax.*.cents, pair, pair[].cents"
+
+
+def test_field_of_a_union_is_required_only_if_every_member_requires_it():
+    members = [{"required": ["kind", "last4"]}, {"required": ["kind"]}]
+    assert rows({"oneOf": members}) == [("kind", "", True), ("last4", "", False)]
+
+
 def test_too_many_alternatives_are_cut_off():
-    assert not table({"anyOf": [{}] * 500}).is_whole
+    assert not table({"anyOf": [{}] * 5000}).is_whole

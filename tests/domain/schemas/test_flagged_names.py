@@ -17,13 +17,17 @@ PUBLIC = FlaggedNames(FLAGS, [])
     ],
 )
 def test_list_keeps_the_types_that_every_reader_sees(own, kept):
-    assert FlaggedNames(FLAGS, own).remove_from({"enum": list(FLAGS)}) == {"enum": kept}
+    removed = set()
+    assert FlaggedNames(FLAGS, own).remove_from({"enum": list(FLAGS)}, removed) == {"enum": kept}
+    assert removed == FLAGS.keys() - kept
 
 
 def test_parallel_lists_keep_their_positions():
     schema = {"enum": [[], "a.beta", "a.public"], "x-enum-varnames": ["Empty", "Beta", "Public"]}
     expected = {"enum": [[], "a.public"], "x-enum-varnames": ["Empty", "Public"]}
-    assert PUBLIC.remove_from({"$defs": {"enum": {"anyOf": [schema]}}}) == {"$defs": {"enum": {"anyOf": [expected]}}}
+    assert PUBLIC.remove_from({"$defs": {"enum": {"anyOf": [schema]}}}, set()) == {
+        "$defs": {"enum": {"anyOf": [expected]}}
+    }
 
 
 @pytest.mark.parametrize(
@@ -37,7 +41,7 @@ def test_parallel_lists_keep_their_positions():
     ],
 )
 def test_other_values_stay(schema):
-    assert PUBLIC.remove_from(schema) == schema
+    assert PUBLIC.remove_from(schema, set()) == schema
 
 
 def test_only_whole_dotted_names_count_as_mentions():

@@ -16,10 +16,10 @@ from relay.domain.schemas.limits import (
     MAX_JSON_DEPTH,
     MAX_KEYWORDS,
     MAX_SCHEMA_DEPTH,
-    InvalidSchema,
     SchemaCost,
     analyze_schema,
 )
+from relay.domain.schemas.references import InvalidSchema
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 

@@ -20,10 +20,40 @@ def read(webhooks, **components):
     return json.loads(msgspec.json.encode(section.value["event_types"])), warnings
 
 
-def test_key_is_replaced_only_by_a_unique_and_valid_constant():
-    constants = {"A": "a.a", "b.b": "b.c", "C": "same", "D": "same", "E": "b.b", "F": "no good", "G": "relay.test"}
-    webhooks = {key: webhook(schema={"properties": {"type": {"const": name}}}) for key, name in constants.items()}
-    assert list(read(webhooks)[0]) == ["a.a", "b.b", "C", "D", "E", "F", "G"]
+def test_key_that_cannot_be_a_type_and_an_odd_entry_are_left_out_by_name():
+    odd = {"x-sdk-exclude": True, "{dataType}.write": webhook(), "elsewhere": {"$ref": "other.yaml"}}
+    entries, notes = read({"a": webhook(), **odd})
+    assert list(entries) == ["a"]
+    assert {note.split()[0] for note in notes} == odd.keys()
+
+
+def test_unreadable_entry_of_a_live_type_is_still_listed():
+    document = load(json.dumps({"webhooks": {"a": webhook(), "b": {}}}).encode())
+    assert read_webhooks(document, {"b": []})[0].value["event_types"]["b"] == {}
+
+
+@pytest.mark.parametrize("field", ["type", "event_type"])
+@pytest.mark.parametrize(("values", "count"), [(["a.paid", "a.sent"], 1), (["a.status", "a.sent"], 0)])
+def test_name_that_the_payload_disputes_is_noted(field, values, count):
+    entries, notes = read({"a.status": webhook(schema={"properties": {field: {"enum": values}}})})
+    assert (list(entries), len(notes)) == (["a.status"], count)
+
+
+@pytest.mark.parametrize(
+    ("item", "flags"),
+    [
+        (webhook({"x-internal": True}), ["internal"]),
+        (webhook() | {"x-hidden": True}, ["internal"]),
+        (webhook({"tags": ["Staff"]}), ["internal"]),
+        (webhook({"x-internal": True, "x-svix-feature-flags": []}), ["internal"]),
+        (webhook({"x-internal": True, "x-svix-feature-flags": ["beta"]}), ["beta"]),
+        (webhook({"x-internal": False, "tags": ["Public"]}), None),
+    ],
+)
+def test_webhook_that_its_author_hides_gets_a_flag(item, flags):
+    document = {"webhooks": {"a": item}, "tags": [{"name": "Staff", "x-internal": True}, {"name": "Public"}]}
+    section, _ = read_webhooks(load(json.dumps(document).encode()))
+    assert section.value["event_types"]["a"].get("feature_flags") == flags
 
 
 @pytest.mark.parametrize(
@@ -44,13 +74,14 @@ def test_example_is_read_as_it_was_meant(media, example):
     [
         webhook({"description": {"$ref": "text.md"}}),
         webhook(examples={"a": {"externalValue": "a.json"}}),
+        webhook(examples={"a": {"value": {"$ref": "./booked.json"}}}),
         webhook(example="a" * 70_000),
         webhook(schema={"description": "a" * 300_000}),
         webhook(schema={"$ref": "other.json"}, example=None),
         {"post": {"requestBody": {"content": {"text/xml": {}}}}},
     ],
 )
-def test_unusable_part_is_left_out_with_a_warning(given):
+def test_unusable_part_is_left_out_with_a_note(given):
     entries, warnings = read({"a": given})
     assert (entries, len(warnings)) == ({"a": {"deprecated": False}}, 1)
 

@@ -1,5 +1,7 @@
 """What a customer sees of the catalog's schemas."""
 
+import pytest
+
 from relay.extras.portal.app import create_portal
 from tests.extras.portal.customer import BASE, Customer, customer, new_session
 
@@ -19,6 +21,24 @@ async def test_entrys_schema_gives_the_fields_and_the_example(harness, organizat
     assert b"enforced_only" not in body
     sent = await harness.send("POST", ada.path("/v1/endpoints/{id}/test"), {"type": "a"})
     assert (await harness.get(f"/v1/receipts/{sent.json()['receipt_id']}/payload")).json() == {"total": 5}
+
+
+@pytest.mark.parametrize(
+    ("rule", "example"),
+    [
+        ({"pattern": "^(?!x)s"}, {"total": 5, "ref": "string"}),
+        ({"pattern": "^in_"}, None),
+        ({"not": {"const": "string"}}, None),
+        ({"pattern": "("}, None),
+    ],
+)
+async def test_assembled_example_is_valid_or_absent(harness, organization, rule, example):
+    schema = {"properties": SCHEMA["properties"] | {"ref": {"type": "string", **rule}}, "required": ["ref"]}
+    await harness.send("PUT", "/v1/event-types/a", {"payload_schema": schema})
+    assert (await harness.get("/v1/event-types/a")).json()["example"] == example
+    ada = await customer(organization, "ada")
+    sent = await harness.send("POST", ada.path("/v1/endpoints/{id}/test"), {"type": "a"})
+    assert (sent.status == 422) == (example is None)
 
 
 async def test_download_omits_hidden_types_and_their_definitions(harness, organization):

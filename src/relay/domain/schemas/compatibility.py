@@ -1,58 +1,274 @@
-"""Find the changes to a payload's schema that can break a program that reads the payload."""
+"""Find the changes to a payload's schema that can break a program that reads the payload.
+
+Each alternative that the new schema allows must fit one that the old schema allowed. A receiver is expected to ignore
+unknown fields, and not to rely on limits such as `maxLength`. A part that is unchanged is not read at all.
+"""
 
 from __future__ import annotations
 
-from relay.domain.schemas.fields import MAX_COMPARED, TYPES, Field, field_table
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from relay.domain.schemas.alternatives import ANY_TYPE, TYPES, Alternative, Reader, TooComplex, Unread, Values
+from relay.domain.schemas.references import References
+from relay.domain.schemas.sameness import Sameness
+from relay.domain.schemas.values import key_of, parse_schema, type_of
 
 _MAX_NAMED = 10
+_MAX_COUNTED = 100
+_MAX_DEPTH = 50
+_MAX_TEXT_LENGTH = 200
+
+_NEW_VALUES = "can have new values"
+_UNDECIDED = "changed in a way that Relay cannot check"
+# The rules that are only checked for being unchanged. Each group's keywords work together.
+_CONDITIONS = (("not",), ("if", "then", "else"), ("dependentSchemas",), ("dependentRequired",), ("contains",))
+_EVERY_VALUE: dict[str, list[object]] = {"boolean": [False, True], "null": [None]}
+
+
+class _Change(NamedTuple):
+    """What happened to a value. `path` leads to it from the value that is being compared, as in `.lines[].sku`."""
+
+    path: str
+    text: str
+
+
+class _Choice(NamedTuple):
+    """A value's old and new alternatives. `tag` is the field that told its old objects apart, if any."""
+
+    olds: list[Alternative]
+    news: list[Alternative]
+    tag: str | None
 
 
 def breaking_warnings(name: str, old: bytes, new: bytes) -> list[str]:
     """Warn of each field whose change can break a receiver. `name` is the event type or the schema version."""
-    before, after = (field_table(schema, MAX_COMPARED, MAX_COMPARED) for schema in (old, new))
-    current = {field.path: field for field in after.fields}
-    changes = []
-    reported: tuple[str, ...] = ()  # A changed field stands for the fields inside it.
-    for field in before.fields:
-        if field.path.startswith(reported):
-            continue
-        if field.path in current:
-            change = _change(field, current[field.path])
-        else:
-            is_unread = len(after.fields) == MAX_COMPARED or _is_repeated(field, current)
-            change = None if is_unread else "was removed"
-        if change:
-            changes.append(f"`{field.path}` {change}")
-            reported += (f"{field.path}.", f"{field.path}[")
-    warnings = [f"{name} can break receivers: {change}." for change in changes[:_MAX_NAMED]]
+    before, after = parse_schema(old), parse_schema(new)
+    changes = _Comparison(References(before), References(after)).values([before], [after])
+    warnings = []
+    for path, text in changes[:_MAX_NAMED]:
+        shown = path.removeprefix(".") if len(path) <= _MAX_TEXT_LENGTH else f"…{path[-_MAX_TEXT_LENGTH:]}"
+        place = f"`{shown}`" if path else "the payload"
+        warnings.append(f"{name} {'may' if text == _UNDECIDED else 'can'} break receivers: {place} {text}.")
     if len(changes) > _MAX_NAMED:
-        warnings.append(f"In all, {len(changes):,} fields of {name} can break receivers.")
-    if not (before.is_whole and after.is_whole):
-        warnings.append(f"Only part of {name} was checked for changes that can break receivers.")
+        warnings.append(f"In all, at least {len(changes):,} changes to {name} can break receivers.")
     return warnings
 
 
-def _is_repeated(field: Field, current: dict[str, Field]) -> bool:
-    """Return whether the field's parent has become recursive, so that the table no longer lists its fields."""
-    parent = current.get(field.parent.rstrip("[]."))
-    return parent is not None and parent.repeats is not None
+class _Comparison:
+    """The comparison of two schemas. Each pair of alternatives is compared once, so a schema can be recursive."""
+
+    def __init__(self, old: References, new: References) -> None:
+        self._old, self._new = Reader(old), Reader(new)
+        self._same = Sameness(old, new)
+        self._known: dict[tuple[Alternative, Alternative], list[_Change]] = {}
+        self._in_progress: dict[tuple[Alternative, Alternative], bool] = {}  # True once it was assumed to fit.
+
+    def values(self, old: Sequence[object], new: Sequence[object]) -> list[_Change]:
+        """Compare the schemas that applied to a value with those that apply now."""
+        if len(old) == len(new) and all(map(self._same.of, old, new)):
+            return []
+        changes = []
+        try:
+            for change in self._choices(self._old.read(old), self._new.read(new)):
+                changes.append(change)  # noqa: PERF402 - those that were found before a limit still count
+        except TooComplex:
+            if all(change.text != _UNDECIDED for change in changes):
+                changes.append(_Change("", _UNDECIDED))
+        return _first(changes)
+
+    def _choices(self, olds: list[Alternative], news: list[Alternative]) -> Iterator[_Change]:
+        if not olds:  # No value was allowed here, so no receiver reads one.
+            return
+        self._old.spend(sum(len(old.values or ()) for old in olds))
+        listed = {key for old in olds for key in old.values or ()}
+        unlisted = [old for old in olds if old.values is None]
+        objects = [old for old in unlisted if old.fields]
+        tag = self._old.tag(objects) if len(objects) > 1 and len(objects) == _count_objects(unlisted) else None
+        for new in news:
+            values = _values_of(new)
+            types = {new.type} if values is None else {type_of(values[key]) for key in values.keys() - listed}
+            self._new.spend(len(olds) * len(types) + len(values or ()))
+            for type_name in sorted(types):
+                if candidates := [old for old in unlisted if old.can_be(type_name)]:
+                    yield from self._nearest(candidates, new, _Choice(olds, news, tag))
+                elif new.unread:
+                    yield _Change("", _UNDECIDED)
+                elif any(old.can_be(type_name) for old in olds):
+                    yield _Change("", _NEW_VALUES)
+                else:
+                    yield _Change("", f"changed from {_type_names(olds)} to {_type_names(news)}")
+            if not types and (lost := _lost_format([old for old in olds if old.type == new.type], new)):
+                yield lost
+
+    def _nearest(self, candidates: list[Alternative], new: Alternative, choice: _Choice) -> list[_Change]:
+        """Compare an alternative with the old one that a receiver takes it for, which depends on the tag's value."""
+        values = self._new.field_values(new, choice.tag) if choice.tag and new.fields else None
+        if choice.tag is None or values is None:
+            return self._best_fit(candidates, new, choice)
+        new_tag = _Change(f".{choice.tag}", _NEW_VALUES)
+        changes = []
+        for key in values:
+            tagged = [old for old in candidates if key in (self._old.field_values(old, choice.tag) or ())]
+            changes += self._best_fit(tagged, new, choice, ignored=new_tag) if tagged else [new_tag]
+        return changes
+
+    def _best_fit(
+        self, candidates: list[Alternative], new: Alternative, choice: _Choice, ignored: _Change | None = None
+    ) -> list[_Change]:
+        self._new.spend(len(choice.olds) + len(choice.news))
+        # A model that loses a field may come to fit another member of its union. Its title shows which one it was.
+        namesakes = [old for old in candidates if old.title and old.title == new.title]
+        is_known = len(namesakes) == 1 and [each.title for each in choice.news].count(new.title) == 1
+        fits = {}
+        for old in namesakes if is_known else candidates:
+            fits[old] = [change for change in self._pair(old, new) if change != ignored]
+            if not fits[old]:
+                return []
+        nearest = min(fits, key=lambda old: len(fits[old]))
+        if not is_known and _count_objects(choice.news) > _count_objects(choice.olds):
+            others = [each for each in choice.news if each is not new and each.fields]
+            if any(not self._pair(nearest, each) for each in others):  # The nearest one is still there.
+                return [_Change("", "has a new alternative")]
+        return fits[nearest]
+
+    def _pair(self, old: Alternative, new: Alternative) -> list[_Change]:
+        """Compare two alternatives. Inside themselves, they are assumed to fit."""
+        pair = (old, new)
+        self._new.spend(1)
+        if pair in self._known:
+            return self._known[pair]
+        if pair in self._in_progress:
+            self._in_progress[pair] = True
+            return []
+        if len(self._in_progress) > _MAX_DEPTH:
+            raise TooComplex
+        known_before = len(self._known)
+        self._in_progress[pair] = False
+        try:
+            changes = _first(self._changes(old, new))
+        finally:
+            was_assumed = self._in_progress.pop(pair)
+        if changes and was_assumed:  # Forget the fits that may rest on the wrong assumption.
+            for inner in list(islice(reversed(self._known), len(self._known) - known_before)):
+                if not self._known[inner]:
+                    del self._known[inner]
+        self._known[pair] = changes
+        return changes
+
+    def _changes(self, old: Alternative, new: Alternative) -> Iterator[_Change]:
+        members = sum(len(each.fields) + each.positions * len(each.parts) for each in (old, new))
+        patterns = (1 + len(old.map_values)) * (1 + len(new.map_values))
+        self._new.spend(members + patterns + len(old.parts) * len(new.parts))
+        if not self._has_same_unread(old.unread, new.unread):
+            yield _Change("", _UNDECIDED)
+            return
+        if new.type == "null":
+            return
+        if lost := _lost_format([old], new):
+            yield lost
+        if not self._keeps_conditions(old, new):
+            yield _Change("", _UNDECIDED)
+        for name, schemas in old.fields.items():
+            if name not in new.fields:
+                yield _Change(f".{name}", "was removed")
+                continue
+            if name in old.required and name not in new.required:
+                yield _Change(f".{name}", "is no longer required")
+            yield from self._inside(f".{name}", schemas, new.fields[name])
+        if new.can_be("object"):
+            yield from self._map_changes(old, new)
+        if new.can_be("array"):
+            yield from self._item_changes(old, new)
+
+    def _map_changes(self, old: Alternative, new: Alternative) -> Iterator[_Change]:
+        is_closed = any(each is False for each in new.all("additionalProperties"))
+        for pattern, schemas in old.map_values.items():
+            successors = [new.map_values[pattern]] if pattern in new.map_values else list(new.map_values.values())
+            if not (successors or new.fields or is_closed):
+                successors = [[]]
+            for successor in successors:
+                yield from self._inside(".*", schemas, successor)
+        if others := old.map_values.get(None):
+            for pattern in [each for each in new.map_values if each not in old.map_values]:
+                yield from self._inside(".*", others, new.map_values[pattern])
+            for name in [name for name in new.fields if name not in old.fields and len(old.map_values) == 1]:
+                yield from self._inside(f".{name}", others, new.fields[name])
+        if old.all("propertyNames"):
+            yield from self._key_changes(old, new, is_closed=is_closed)
+
+    def _key_changes(self, old: Alternative, new: Alternative, *, is_closed: bool) -> Iterator[_Change]:
+        old_keys, new_keys = self._old.read(old.all("propertyNames")), self._new.read(new.all("propertyNames"))
+        if (known := _listed_keys(old_keys)) is not None:
+            keys = set(new.fields) if is_closed and not new.map_values else _listed_keys(new_keys)
+            if keys is None or not keys <= known:
+                yield _Change("", "can have new keys")
+        elif new_keys and old_keys and (lost := _lost_format(old_keys, new_keys[0])):
+            yield _Change("", f"has keys that changed: each {lost.text}")
+
+    def _item_changes(self, old: Alternative, new: Alternative) -> Iterator[_Change]:
+        positions = max(old.positions, new.positions)
+        for index in range(positions + 1):  # The last one stands for all later items.
+            step = f"[{index}]" if index < positions else "[]"
+            before, after = old.item(index), new.item(index)
+            was_allowed, is_allowed = (not any(each is False for each in schemas) for schemas in (before, after))
+            if index < old.positions and was_allowed and not is_allowed:
+                yield _Change(step, "was removed")
+            elif is_allowed and not was_allowed:
+                yield _Change(step, "makes a tuple longer")
+            elif before and is_allowed:
+                yield from self._inside(step, before, after)
+
+    def _inside(self, step: str, old: Sequence[object], new: Sequence[object]) -> Iterator[_Change]:
+        changes = self.values(old, new)
+        return (_Change(step[:_MAX_TEXT_LENGTH] + path, text) for path, text in changes)
+
+    def _has_same_unread(self, olds: Sequence[Unread], news: Sequence[Unread]) -> bool:
+        if [each.keyword for each in olds] != [each.keyword for each in news]:
+            return False
+        return all(
+            self._same.of_keyword(old.keyword, old.schema, new.schema) for old, new in zip(olds, news, strict=True)
+        )
+
+    def _keeps_conditions(self, old: Alternative, new: Alternative) -> bool:
+        """Return whether the old conditions still apply. An added one only narrows the value."""
+        for keywords in _CONDITIONS:
+            for part in [part for part in old.parts if keywords[0] in part]:
+                if not any(all(self._same.of_keyword(each, part, kept) for each in keywords) for kept in new.parts):
+                    return False
+        return True
 
 
-def _change(old: Field, new: Field) -> str | None:
-    if old.type and not (new.type and _types(new) <= _types(old)):
-        return f"changed from {old.type} to {new.type or 'any type'}"
-    if old.is_required and not new.is_required:
-        return "is no longer required"
-    if old.format and old.format != new.format:
-        return f"no longer has the format {old.format}"
-    if old.values and not (new.values and set(new.values) <= set(old.values)):
-        return "can have new values"
-    return None
+def _first(changes: Iterable[_Change]) -> list[_Change]:
+    return list(dict.fromkeys(changes))[:_MAX_COUNTED]
 
 
-def _types(field: Field) -> set[str]:
-    """Return the field's types, and the narrower ones that they include."""
-    types = {*field.type.split(" or "), *field.type.replace("number", "integer").split(" or ")}
-    if "array" in types:
-        types |= {f"array of {item}" for item in TYPES}
-    return types
+def _count_objects(alternatives: Sequence[Alternative]) -> int:
+    return sum(each.can_be("object") for each in alternatives)
+
+
+def _values_of(alternative: Alternative) -> Values | None:
+    if alternative.values is None and alternative.type in _EVERY_VALUE:
+        return {key_of(value): value for value in _EVERY_VALUE[alternative.type]}
+    return alternative.values
+
+
+def _listed_keys(alternatives: Sequence[Alternative]) -> set[object] | None:
+    if any(each.values is None for each in alternatives):
+        return None
+    return {key for each in alternatives for key in each.values or ()}
+
+
+def _lost_format(olds: Sequence[Alternative], new: Alternative) -> _Change | None:
+    """Name a format that the new alternative lacks, unless it has all formats of one of the old ones."""
+    kept = set(new.all("format", str))
+    lost = [set(old.all("format", str)) - kept for old in olds]
+    if not lost or not all(lost):
+        return None
+    return _Change("", f"no longer has the format {min(lost[0])[:_MAX_TEXT_LENGTH]}")
+
+
+def _type_names(alternatives: Sequence[Alternative]) -> str:
+    types = {each.type for each in alternatives}
+    return "any type" if ANY_TYPE in types else " or ".join(name for name in TYPES if name in types)

@@ -11,7 +11,10 @@ from typing import Any, NamedTuple
 import msgspec
 
 from relay.domain.events.exact_json import decode_exact
+from relay.domain.schemas.bundling import extract
 from relay.domain.schemas.examples import example_of
+from relay.domain.schemas.references import References
+from relay.domain.schemas.values import parse_schema
 
 MAX_DESCRIPTION_LENGTH = 65_536
 MAX_EXAMPLE_BYTES = 64 * 1024
@@ -22,17 +25,32 @@ MAX_FLAG_LENGTH = 256
 
 
 class Payload(NamedTuple):
-    """A payload's schema and example, as JSON values. Either can be None."""
+    """A payload's schema and example, as JSON values. Either can be None.
+
+    If the example was assembled, it is usable only if it is valid against `must_match`.
+    """
 
     schema: Any
     example: Any
+    must_match: bytes | None = None
 
 
 def describe(example: bytes | None, entry_schemas: bytes | None, enforced: bytes | None) -> Payload:
+    schema = describing_schema(entry_schemas, enforced)
+    if example is not None:
+        return Payload(schema, decode_exact(example))
+    found = example_of(schema)
+    if not found.is_assembled:
+        return Payload(schema, found.value)
+    if enforced is not None and payload_schema(entry_schemas) is None:
+        return Payload(schema, found.value, enforced)
+    # An entry's schema can have keywords of OpenAPI 3.0, which the validator does not know.
+    return Payload(schema, found.value, msgspec.json.encode(extract(References(schema), schema).schema))
+
+
+def describing_schema(entry_schemas: bytes | None, enforced: bytes | None) -> object:
     schema = payload_schema(entry_schemas)
-    if schema is None and enforced is not None:
-        schema = decode_exact(enforced)
-    return Payload(schema, example_of(schema) if example is None else decode_exact(example))
+    return parse_schema(enforced) if schema is None and enforced is not None else schema
 
 
 def payload_schema(entry_schemas: bytes | None) -> dict[str, Any] | None:

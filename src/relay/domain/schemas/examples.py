@@ -1,21 +1,27 @@
 """Find a payload's example in its JSON Schema.
 
 A schema's own example is used as it is. Otherwise, one is assembled if any field has an example. Required fields that
-lack one then get a placeholder of their type, and optional ones are left out.
+lack one then get an ordinary value of their type, and optional ones are left out. Such a value can break a rule such as
+a `pattern`, so validate an assembled example before you show it.
 """
 
 from __future__ import annotations
 
-from typing import Any
+import math
+from collections.abc import Sequence
+from fractions import Fraction
+from typing import Any, NamedTuple
 
 import msgspec
 
-from relay.domain.schemas.fields import MAX_DEPTH, resolve
+from relay.domain.schemas.alternatives import ANY_TYPE, Alternative, Reader, TooComplex
+from relay.domain.schemas.references import References
+from relay.domain.schemas.values import number_of
 
-_MAX_STEPS = 2_000
+_MAX_STEPS = 100_000
+_MAX_DEPTH = 32
 _MAX_BYTES = 64 * 1024
-_MISSING: Any = object()
-_BY_TYPE = {"string": "string", "integer": 0, "number": 0, "boolean": False, "null": None}
+_MAX_EXPONENT = 30
 _BY_FORMAT = {
     "date-time": "2025-01-01T00:00:00Z",
     "date": "2025-01-01",
@@ -27,85 +33,178 @@ _BY_FORMAT = {
     "uri": "https://example.com/",
     "uuid": "00000000-0000-4000-8000-000000000000",
     "uuid4": "00000000-0000-4000-8000-000000000000",
+    "url": "https://example.com/",
+    "iri": "https://example.com/",
+    "hostname": "example.com",
+    "idn-hostname": "example.com",
+    "idn-email": "user@example.com",
+    "json-pointer": "/id",
+    "byte": "c3RyaW5n",
+    "decimal": "0",
 }
 
 
-def example_of(schema: object) -> object:
-    """Return an example of the payload, or None if the schema has no examples or is too large to assemble one."""
-    builder = _Builder(schema)
-    example = builder.value(schema, depth=0)
-    return example if builder.examples_used and not builder.is_exhausted and example is not _MISSING else None
+class Example(NamedTuple):
+    """A payload's example. `value` is None if there is none."""
+
+    value: Any = None
+    is_assembled: bool = False
+
+
+class _Sample(NamedTuple):
+    """A value for part of the payload, with its approximate size as JSON.
+
+    `has_example` is true if it uses one of the schema's examples. `is_guess` is true if it ignores a `pattern`.
+    """
+
+    value: Any
+    size: int
+    has_example: bool = False
+    is_guess: bool = False
+
+
+def example_of(schema: object) -> Example:
+    """Return the payload's example. There is none if the schema has no examples, or is too large to assemble one."""
+    reader = Reader(References(schema), _MAX_STEPS)
+    if isinstance(schema, dict) and (own := _written(schema)):
+        return Example(own[0])
+    try:
+        alternatives = reader.read([schema])
+        if len(alternatives) == 1 and (own := _whole_examples(alternatives[0])):
+            return Example(own[0])
+        sample = _Builder(reader).sample([schema])
+    except TooComplex:
+        return Example()
+    return Example(sample.value, is_assembled=True) if sample and sample.has_example else Example()
 
 
 class _Builder:
-    """A walk through one schema. It is bounded, because a small schema can describe a huge value."""
+    """The assembly of one example. A method returns None if its value is too large or would contain itself."""
 
-    def __init__(self, root: object) -> None:
-        self._root = root
-        self._enclosing: list[int] = []
-        self.examples_used = self._steps = self._bytes = 0
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
+        self._samples: dict[Alternative, _Sample | None] = {}
+        self._enclosing: list[set[int]] = []
 
-    @property
-    def is_exhausted(self) -> bool:
-        return self._steps > _MAX_STEPS or self._bytes > _MAX_BYTES
+    def sample(self, schemas: Sequence[object]) -> _Sample | None:
+        """Return the first alternative that has an example, or else the first that needs no guess. Null comes last."""
+        samples = []
+        for alternative in sorted(self._reader.read(schemas), key=lambda each: each.type == "null"):
+            if sample := self._of(alternative):
+                samples.append(sample)
+                if sample.has_example and not sample.is_guess:
+                    break
+        return min(samples, key=lambda each: (each.is_guess, not each.has_example), default=None)
 
-    def _copy(self, value: object) -> object:
-        """Count a part of the schema toward the example's size."""
-        self._bytes += 0 if value is _MISSING else len(msgspec.json.encode(value))
-        return value
-
-    def value(self, schema: object, depth: int) -> Any:  # noqa: ANN401 - any JSON value
-        """Return an example of a subschema, or `_MISSING` if it contains itself or is beyond a limit."""
-        self._steps += 1
-        is_beyond_limit = self.is_exhausted or depth > 4 * MAX_DEPTH
-        if not isinstance(schema, dict) or id(schema) in self._enclosing or is_beyond_limit:
-            return _MISSING
-        if examples := _list(schema, "examples") or ([schema["example"]] if "example" in schema else []):
-            self.examples_used += 1
-            return self._copy(examples[0])
-        if allowed := [schema["const"]] if "const" in schema else _list(schema, "enum"):
-            return self._copy(allowed[0])
-        self._enclosing.append(id(schema))
-        value = self._combine(schema, depth + 1)
+    def _of(self, alternative: Alternative) -> _Sample | None:
+        if alternative in self._samples:
+            return self._samples[alternative]
+        identity = set(map(id, alternative.all("properties", dict)))
+        if (identity and identity in self._enclosing) or len(self._enclosing) > _MAX_DEPTH:
+            return None
+        self._enclosing.append(identity)
+        sample = self._build(alternative)
         self._enclosing.pop()
-        return value
+        self._samples[alternative] = sample if sample and sample.size <= _MAX_BYTES else None
+        return self._samples[alternative]
 
-    def _combine(self, schema: dict[str, Any], depth: int) -> Any:  # noqa: ANN401 - any JSON value
-        """Merge the examples of the schema's reference, its `allOf`, its first possible alternative, and itself."""
-        parts = [resolve(self._root, str(schema.get("$ref"))), *_list(schema, "allOf")]
-        values = [self.value(part, depth) for part in parts if part]
-        alternatives = (self.value(each, depth) for each in _list(schema, "oneOf") or _list(schema, "anyOf"))
-        values.append(next((each for each in alternatives if each is not _MISSING), _MISSING))
-        values.append(self._own_value(schema, depth))
-        if objects := [each for each in values if isinstance(each, dict)]:
-            return {name: value for each in objects for name, value in each.items()}
-        return next((each for each in values if each is not _MISSING), _MISSING)
+    def _build(self, alternative: Alternative) -> _Sample | None:
+        written = _whole_examples(alternative)
+        if alternative.values is not None:
+            allowed = list(alternative.values.values())
+            fitting = [each for each in written if each in allowed]
+            return self._given((fitting or allowed)[0], has_example=bool(fitting))
+        if written:
+            return self._given(written[0], has_example=True)
+        if alternative.type == "object" or alternative.fields:
+            return self._object(alternative)
+        if alternative.type == "array":
+            return self._array(alternative)
+        if defaults := [each for each in alternative.all("default") if each is not None]:
+            return self._given(defaults[0])
+        if alternative.type == "string":
+            return _text(alternative)
+        if alternative.type in ("integer", "number"):
+            return self._given(_number(alternative))
+        return self._given({"boolean": False, "null": None, ANY_TYPE: None}[alternative.type])
 
-    def _own_value(self, schema: dict[str, Any], depth: int) -> Any:  # noqa: ANN401 - any JSON value
-        kind = str((_list(schema, "type") or [schema.get("type")])[0])
-        if isinstance(properties := schema.get("properties"), dict):
-            return self._object(properties, _list(schema, "required"), depth)
-        if kind == "array":
-            item = self.value(schema.get("items"), depth)
-            return [] if item is _MISSING else [item]
-        if kind == "object":
-            return {}
-        placeholder = _BY_FORMAT.get(str(schema.get("format")), _BY_TYPE.get(kind, _MISSING))
-        return self._copy(schema.get("default", schema.get("minimum", placeholder)))
+    def _given(self, value: object, *, has_example: bool = False) -> _Sample:
+        size = len(msgspec.json.encode(value))
+        self._reader.spend(size // 100)
+        return _Sample(value, size, has_example)
 
-    def _object(self, properties: dict[str, Any], required: list[Any], depth: int) -> object:
+    def _object(self, alternative: Alternative) -> _Sample | None:
+        partial = [each for part in alternative.parts for each in _written(part) if isinstance(each, dict)]
         fields = {}
-        for name, schema in properties.items():
-            used_before = self.examples_used
-            value = self.value(schema, depth)
-            if self.is_exhausted:
+        for name, schemas in alternative.fields.items():
+            is_constant = len(self._reader.field_values(alternative, name) or ()) == 1
+            written = [] if is_constant else [each[name] for each in partial if name in each]
+            sample = self._given(written[0], has_example=True) if written else self.sample(schemas)
+            if sample is None and name in alternative.required:
+                return None
+            if sample and (name in alternative.required or is_constant or (sample.has_example and not sample.is_guess)):
+                fields[name] = sample
+        value = {name: sample.value for name, sample in fields.items()}
+        return _containing(value, list(fields.values()), own_size=sum(map(len, fields)))
+
+    def _array(self, alternative: Alternative) -> _Sample | None:
+        least = max([alternative.positions, *alternative.all("minItems", int)])
+        items = []
+        for index in range(min([max(least, 1), *alternative.all("maxItems", int)])):
+            schemas = alternative.item(index)
+            sample = self.sample(schemas)
+            if index >= least and (sample is None or sample.is_guess or not schemas):
                 break
-            is_constant = isinstance(schema, dict) and ("const" in schema or len(_list(schema, "enum")) == 1)
-            if name in required or is_constant or self.examples_used > used_before:
-                fields[self._copy(name)] = None if value is _MISSING else value
-        return fields
+            if sample is None:
+                return None
+            items.append(sample)
+        return _containing([each.value for each in items], items, own_size=0)
 
 
-def _list(schema: dict[str, Any], keyword: str) -> list[Any]:
-    value = schema.get(keyword)
-    return value if isinstance(value, list) else []
+def _containing(value: object, members: Sequence[_Sample], own_size: int) -> _Sample:
+    size = own_size + sum(each.size + 4 for each in members)
+    return _Sample(value, size, any(each.has_example for each in members), any(each.is_guess for each in members))
+
+
+def _written(schema: dict[str, Any]) -> list[object]:
+    examples = schema.get("examples")
+    if examples and isinstance(examples, list):
+        return examples[:1]
+    return [schema["example"]] if "example" in schema else []
+
+
+def _whole_examples(alternative: Alternative) -> list[object]:
+    """Return the examples of the whole value. One in a base schema lacks the fields that other parts add."""
+    with_fields = [index for index, part in enumerate(alternative.parts) if "properties" in part]
+    parts = alternative.parts if len(with_fields) < 2 else alternative.parts[: max(with_fields[0], 1)]
+    return [example for part in parts for example in _written(part)]
+
+
+def _text(alternative: Alternative) -> _Sample:
+    for name in alternative.all("format", str):
+        if name in _BY_FORMAT:
+            return _Sample(_BY_FORMAT[name], len(_BY_FORMAT[name]))
+    shortest = min(max([0, *alternative.all("minLength", int)]), _MAX_BYTES + 1)
+    text = "string".ljust(shortest, "x")[: min(alternative.all("maxLength", int), default=None)]
+    return _Sample(text, len(text), is_guess=bool(alternative.all("pattern")))
+
+
+def _number(alternative: Alternative) -> int | float:
+    """Return the allowed number that is nearest to zero. Prefer a whole one."""
+    step = next(filter(None, _numbers(alternative, "multipleOf")), Fraction(1))
+    step = abs(Fraction(step.numerator) if alternative.type == "integer" else step)
+    lows, highs = _numbers(alternative, "minimum"), _numbers(alternative, "maximum")
+    open_lows, open_highs = _numbers(alternative, "exclusiveMinimum"), _numbers(alternative, "exclusiveMaximum")
+    fewest = [math.ceil(low / step) for low in lows] + [math.floor(low / step) + 1 for low in open_lows]
+    most = [math.floor(high / step) for high in highs] + [math.ceil(high / step) - 1 for high in open_highs]
+    if fewest and most and max(fewest) > min(most):  # No multiple of the step is in the range.
+        number = (max(lows + open_lows) + min(highs + open_highs)) / 2
+    else:
+        number = min([max([0, *fewest]), *most]) * step
+    return int(number) if number.denominator == 1 else float(number)
+
+
+def _numbers(alternative: Alternative, keyword: str) -> list[Fraction]:
+    """Return a keyword's numbers, except those that are too extreme to calculate with."""
+    numbers = [number for number in map(number_of, alternative.all(keyword)) if number is not None]
+    return [Fraction(number) for number in numbers if abs(number.adjusted()) <= _MAX_EXPONENT]

@@ -1,7 +1,7 @@
 """Summarize a JSON Schema as a table of fields.
 
-Only references that are JSON pointers into the same document are followed. A definition that contains itself is listed
-once. The number of rows, their depth and their text are bounded, because a small schema can describe a huge table.
+A row merges a field's alternatives, and a definition that contains itself is listed once. The number of rows, their
+depth and their text are bounded, because a small schema can describe a huge table.
 """
 
 from __future__ import annotations
@@ -10,22 +10,20 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any, NamedTuple
-from urllib.parse import unquote
+from typing import NamedTuple
+
+import msgspec
+
+from relay.domain.schemas.alternatives import TYPES, Alternative, Reader, TooComplex
+from relay.domain.schemas.references import References
+from relay.domain.schemas.values import parse_schema
 
 MAX_FIELDS = 200
 MAX_DEPTH = 8
 MAX_VALUES = 20
 
-MAX_COMPARED = 2_000
-"""The most fields, and values of a field, that are read to compare two schemas."""
-
-_MAX_PARTS = 100
-"""The most subschemas that are read for one value."""
-
+_MAX_STEPS = 100_000
 _MAX_TEXT_LENGTH = 80
-_MAX_REFERENCE_LENGTH = 500
-TYPES = ("object", "array", "string", "integer", "number", "boolean", "null")
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,30 +54,18 @@ class FieldTable(NamedTuple):
     is_whole: bool
 
 
-class _Number(NamedTuple):
-    """A JSON number as it was written."""
-
-    text: str
-
-
-class _Part(NamedTuple):
-    """One of the subschemas that describe a value. It is an alternative if it is under `anyOf` or `oneOf`."""
-
-    schema: Any
-    is_alternative: bool = False
-
-    def get(self, keyword: str, kind: type) -> Any:  # noqa: ANN401 - an instance of `kind`
-        """Return a keyword's value, or an empty one if it is missing or of another kind."""
-        value = self.schema.get(keyword)
-        return value if isinstance(value, kind) else kind()
-
-
-def field_table(schema: bytes, max_fields: int = MAX_FIELDS, max_values: int = MAX_VALUES) -> FieldTable:
-    root = json.loads(schema, parse_int=_Number, parse_float=_Number)
-    reader = _Reader(root, max_values)
-    all_fields = reader.fields(reader.expand([_Part(root)]), path="", enclosing={}, depth=0)
-    fields = list(islice(all_fields, max_fields + 1))  # One extra field shows that there are too many.
-    return FieldTable(fields[:max_fields], reader.is_whole and len(fields) <= max_fields)
+def field_table(schema: bytes) -> FieldTable:
+    root = parse_schema(schema)
+    table = _Table(Reader(References(root), _MAX_STEPS))
+    fields: list[Field] = []
+    try:
+        for field in table.fields(table.read([root]), path="", enclosing={}, depth=0):
+            if len(fields) == MAX_FIELDS:
+                return FieldTable(fields, is_whole=False)
+            fields.append(field)
+    except TooComplex:
+        return FieldTable(fields, is_whole=False)
+    return FieldTable(fields, table.is_whole)
 
 
 def field_paths(schema: bytes) -> str:
@@ -88,168 +74,100 @@ def field_paths(schema: bytes) -> str:
     return ", ".join([field.path for field in fields] + ([] if is_whole else ["…"])) or "no fields"
 
 
-def constant_type(schema: object) -> str | None:
-    """Return the text that the payload's `type` field always has, if the schema fixes one."""
-    reader = _Reader(schema)
-    parts = reader.expand(_properties(reader.expand([_Part(schema)])).get("type", []))
-    values = [value for part in parts for value in _allowed(part)]
-    is_constant = values and isinstance(values[0], str) and values.count(values[0]) == len(values)
-    return str(values[0]) if is_constant else None
+class _Table:
+    """The rows of one schema. `is_whole` becomes false once a limit or a bad reference leaves something out."""
 
-
-def resolve(root: object, reference: str) -> object:
-    """Follow a JSON Pointer such as `#/$defs/address`. Return None if it leads nowhere in this document."""
-    start, *steps = unquote(reference[:_MAX_REFERENCE_LENGTH]).split("/")
-    target: Any = root if start == "#" else None
-    try:
-        for step in steps:
-            key = int(step) if isinstance(target, list) else step.replace("~1", "/").replace("~0", "~")
-            target = target[key]
-    except (LookupError, TypeError, ValueError):
-        return None
-    return target
-
-
-class _Reader:
-    """A walk through one schema. `is_whole` becomes false once a limit or a bad reference leaves something out."""
-
-    def __init__(self, root: object, max_values: int = MAX_VALUES) -> None:
-        self._root = root
-        self._max_values = max_values
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
         self.is_whole = True
 
+    def read(self, schemas: Sequence[object]) -> list[Alternative]:
+        alternatives = self._reader.read(schemas)
+        if any(each.unread for each in alternatives):
+            self.is_whole = False
+        return alternatives
+
     def fields(
-        self, parts: Sequence[_Part], path: str, enclosing: Mapping[frozenset[int], str], depth: int
+        self, value: Sequence[Alternative], path: str, enclosing: Mapping[frozenset[int], str], depth: int
     ) -> Iterator[Field]:
-        """Yield the fields of the value that `parts` describe, and of its array items.
+        """Yield the fields of a value, and of its array items.
 
         `enclosing` maps the `_identity` of each object around the value to its path, in order to detect recursion.
         """
-        properties, items = _properties(parts) or _map_values(parts), self._items(parts)
+        members, items = self._members(value), self._items(value)
         if depth == MAX_DEPTH:
-            if properties or items:
+            if members or items:
                 self.is_whole = False
             return
-        if not properties:  # Descend into the items. If there are none, this yields nothing.
-            yield from self.fields(items, f"{path}[]", enclosing, depth + 1)
-            return
-        enclosing = {**enclosing, _identity(parts): path}
+        enclosing = {**enclosing, _identity(value): path} if members else enclosing
         parent = f"{path}." if path else ""
-        required = _required_names(parts)
-        for name, definitions in properties.items():
-            field_parts = self.expand(definitions)
-            item_parts = self._items(field_parts)
+        objects = [each for each in value if each.can_be("object")]
+        for name, definitions in members.items():
+            own = [each for schemas in definitions for each in self.read(schemas)]
+            own_items = self._items(own)
             field = Field(
                 parent=parent,
                 name=_shorten(name),
-                type=_type(field_parts, item_parts),
-                format=_shorten(_first_text(field_parts, "format")),
-                is_required=name in required,
-                description=_first_text(field_parts, "description"),
-                values=_values(field_parts, self._max_values) or _values(item_parts, self._max_values),
-                repeats=enclosing.get(_identity(field_parts) or _identity(item_parts)),
+                type=_type(own, own_items),
+                format=_shorten(_first_text(own, "format")),
+                is_required=all(name in each.required for each in objects),
+                description=_first_text(own, "description"),
+                values=_values(own) or _values(own_items),
+                repeats=enclosing.get(_identity(own) or _identity(own_items)),
             )
             yield field
             if field.repeats is None:
-                yield from self.fields(field_parts, parent + field.name, enclosing, depth + 1)
+                yield from self.fields(own, parent + field.name, enclosing, depth + 1)
+        if items and _identity(items) not in enclosing:
+            yield from self.fields(items, f"{path}[]", enclosing, depth + 1)
 
-    def expand(self, parts: Sequence[_Part]) -> list[_Part]:
-        """Return the parts, and the subschemas that they refer to or combine."""
-        queue = list(parts)
-        visited: dict[int, _Part] = {}
-        for part in islice(queue, _MAX_PARTS):  # The queue grows during the loop.
-            if not isinstance(part.schema, dict) or id(part.schema) in visited:
-                continue
-            visited[id(part.schema)] = part
-            if reference := part.get("$ref", str):
-                queue.append(part._replace(schema=self._resolve(reference)))
-            for keyword in ("allOf", "anyOf", "oneOf"):
-                branches = part.get(keyword, list)[:_MAX_PARTS]
-                # "This or null" makes a value nullable. It does not make the value's own fields optional.
-                non_null_count = len(branches) - branches.count({"type": "null"})
-                is_choice = keyword != "allOf" and non_null_count > 1
-                queue.extend(_Part(branch, part.is_alternative or is_choice) for branch in branches)
-            del queue[_MAX_PARTS + 1 :]  # One extra part shows that there are too many.
-        if len(queue) > _MAX_PARTS:
-            self.is_whole = False
-        return list(visited.values())
+    def _members(self, value: Sequence[Alternative]) -> dict[str, list[list[object]]]:
+        """Return each field's schemas in each alternative. A map's values are one field, named `*`."""
+        members: dict[str, list[list[object]]] = {}
+        for alternative in value:
+            self._reader.spend(len(alternative.fields))
+            for name, schemas in alternative.fields.items():
+                members.setdefault(name, []).append(schemas)
+        map_values = [schemas for each in value for schemas in each.map_values.values() if schemas != [{}]]
+        return members or ({"*": map_values} if map_values else {})
 
-    def _items(self, parts: Sequence[_Part]) -> list[_Part]:
-        """Return the parts that describe an array's items, or an empty list if there are none."""
-        return self.expand([part._replace(schema=part.schema.get("items")) for part in parts])
-
-    def _resolve(self, reference: str) -> object:
-        target = resolve(self._root, reference)
-        if target is None:
-            self.is_whole = False
-        return target
+    def _items(self, value: Sequence[Alternative]) -> list[Alternative]:
+        """Return the alternatives of an array's items, at any position."""
+        definitions = (each.item(index) for each in value for index in range(each.positions + 1))
+        return [each for schemas in definitions if schemas for each in self.read(schemas)]
 
 
-def _properties(parts: Sequence[_Part]) -> dict[str, list[_Part]]:
-    """Map each field's name to its definitions in `parts`. Omit those that are `false`, which forbids a field."""
-    properties: dict[str, list[_Part]] = {}
-    for part in parts:
-        for name, schema in islice(part.get("properties", dict).items(), MAX_COMPARED + 1):
-            if schema is not False:
-                properties.setdefault(name, []).append(part._replace(schema=schema))
-    return properties
-
-
-def _map_values(parts: Sequence[_Part]) -> dict[str, list[_Part]]:
-    """Describe a map's values as one field, named `*`."""
-    values = [part._replace(schema=schema) for part in parts if (schema := part.get("additionalProperties", dict))]
-    return {"*": values} if values else {}
-
-
-def _required_names(parts: Sequence[_Part]) -> set[str]:
-    """Return the fields that are always required, and not only by one alternative."""
-    names: set[str] = set()
-    for part in parts:
-        if not part.is_alternative:
-            names.update(str(name) for name in part.get("required", list))
-    return names
-
-
-def _identity(parts: Sequence[_Part]) -> frozenset[int]:
+def _identity(value: Sequence[Alternative]) -> frozenset[int]:
     """Identify an object by the subschemas that give it fields."""
-    return frozenset(id(part.schema) for part in parts if part.get("properties", dict) or _map_values([part]))
+    keywords = ("properties", "patternProperties", "additionalProperties")
+    return frozenset(id(found) for each in value for keyword in keywords for found in each.all(keyword, dict))
 
 
-def _type(parts: Sequence[_Part], items: Sequence[_Part] = ()) -> str:
+def _type(value: Sequence[Alternative], items: Sequence[Alternative] = ()) -> str:
     """Describe a value's types, such as "array of string or null"."""
-    declared: list[object] = []
-    for part in parts:
-        declared += part.get("type", list) or [part.get("type", str)]
-    names = [name for name in TYPES if name in declared]
+    types = {each.type for each in value}
+    names = [name for name in TYPES if name in types]
     item_type = _type(items) if items else ""
     if "array" in names and item_type in TYPES:
         names[names.index("array")] = f"array of {item_type}"
     return " or ".join(names)
 
 
-def _first_text(parts: Sequence[_Part], keyword: str) -> str:
-    return next(filter(None, (part.get(keyword, str) for part in parts)), "")
+def _first_text(value: Sequence[Alternative], keyword: str) -> str:
+    return next((text for each in value for text in each.all(keyword, str) if text), "")
 
 
-def _allowed(part: _Part) -> list[object]:
-    return [part.schema["const"]] if "const" in part.schema else part.get("enum", list)
-
-
-def _values(parts: Sequence[_Part], limit: int) -> list[str]:
+def _values(value: Sequence[Alternative]) -> list[str]:
     """Return the first values that `const` and `enum` list, and an ellipsis if there are more."""
-    values: list[object] = []
-    for part in parts:
-        values += _allowed(part)[: limit + 1]
-    literals = list(dict.fromkeys(_literal(value) for value in values[:limit]))
-    if len(values) > limit:
-        literals.append("…")
-    return literals
+    values = {key: listed for each in value for key, listed in islice((each.values or {}).items(), MAX_VALUES + 1)}
+    literals = [_literal(listed) for listed in islice(values.values(), MAX_VALUES)]
+    return [*literals, "…"] if len(values) > MAX_VALUES else literals
 
 
 def _literal(value: object) -> str:
     if isinstance(value, dict | list):
         return "{…}" if isinstance(value, dict) else "[…]"
-    return _shorten(value.text if isinstance(value, _Number) else json.dumps(value, ensure_ascii=False))
+    return _shorten(bytes(value).decode() if isinstance(value, msgspec.Raw) else json.dumps(value, ensure_ascii=False))
 
 
 def _shorten(text: str) -> str:

@@ -12,9 +12,8 @@ from typing import Any
 
 import msgspec
 
-from relay.domain.schemas.bundling import SCHEMAS_BY_NAME, SUBSCHEMAS
+from relay.domain.schemas.subschemas import map_subschemas
 
-_BY_NAME = SCHEMAS_BY_NAME | {"$defs", "definitions"}
 _WORD = re.compile(r"[\w.-]+")
 
 
@@ -25,20 +24,14 @@ class FlaggedNames:
     flags_by_type: Mapping[str, Sequence[str]]
     own_flags: Sequence[str]
 
-    def remove_from(self, schema: object) -> Any:  # noqa: ANN401 - any JSON value
-        """Return a copy of a schema whose lists of event types lack the hidden ones."""
-        if isinstance(schema, list):
-            return [self.remove_from(each) for each in schema]
+    def remove_from(self, schema: object, removed: set[str]) -> Any:  # noqa: ANN401 - any JSON value
+        """Return a copy of a schema whose lists of event types lack the hidden ones. Add those to `removed`."""
         if not isinstance(schema, dict):
             return schema
-        copied = dict(schema)
-        for keyword, value in schema.items():
-            if keyword in _BY_NAME and isinstance(value, dict):
-                copied[keyword] = {name: self.remove_from(each) for name, each in value.items()}
-            elif keyword in SUBSCHEMAS:
-                copied[keyword] = self.remove_from(value)
-        if isinstance(schema.get("enum"), list):
-            copied |= self._shortened_lists(schema)
+        copied = map_subschemas(schema, lambda _, subschema: self.remove_from(subschema, removed))
+        if isinstance(schema.get("enum"), list) and (shortened := self._shortened_lists(schema)):
+            copied |= shortened
+            removed.update(name for name in schema["enum"] if isinstance(name, str) and self._is_hidden(name))
         return copied
 
     def _shortened_lists(self, schema: dict[str, Any]) -> dict[str, list[object]]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
-from relay.domain.schemas.limits import walk_schema
+from relay.domain.schemas.subschemas import walk_schema
 
 MAX_WARNINGS = 100
 _MAX_POINTER_LENGTH = 300

@@ -12,14 +12,13 @@ See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
-from urllib.parse import unquote, urljoin, urlsplit
 
-from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.domain.schemas.patterns import pattern_weight
+from relay.domain.schemas.references import InvalidSchema, References
+from relay.domain.schemas.subschemas import SUBSCHEMA_KEYWORDS, Child, children, walk_schema
 
 MAX_JSON_DEPTH = 64
 
@@ -28,15 +27,6 @@ MAX_SCHEMA_DEPTH = 128
 
 MAX_KEYWORDS = 100_000
 """Maximum number of keywords and values after references are expanded."""
-
-
-class InvalidSchema(ValueError):
-    """The schema was rejected. `pointer` is the JSON Pointer to the problem."""
-
-    def __init__(self, pointer: str, detail: str) -> None:
-        super().__init__(f"{pointer}: {detail}")
-        self.pointer = pointer
-        self.detail = detail
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,28 +43,6 @@ class SchemaCost:
     is_bounded: bool
 
 
-class _Child(NamedTuple):
-    """A subschema of another schema. `in_place` says what the subschema validates:
-
-    - True: the same value as its parent, as in `allOf`.
-    - False: a property or item of that value.
-    - None: nothing unless it is referenced, as in `$defs` or `definitions`.
-    """
-
-    pointer: str
-    schema: object
-    in_place: bool | None
-
-
-class _Resource(NamedTuple):
-    """The root schema, or a subschema with its own `$id`. References inside it are relative to `uri`."""
-
-    root: dict[str, object]
-    uri: str
-    dialect: Dialect
-    anchors: dict[str, object]
-
-
 class _Cost(NamedTuple):
     """The cost of a subschema with its references expanded. `depth` counts the levels of subschemas below it."""
 
@@ -84,44 +52,6 @@ class _Cost(NamedTuple):
     is_bounded: bool
 
 
-# The keywords whose value is one subschema, an array of them or an object of them, each with its `_Child.in_place`.
-# These tables cover all dialects. Counting a keyword that a dialect ignores can only overestimate the cost.
-_SINGLE_KEYWORDS: Mapping[str, bool] = {
-    "not": True,
-    "if": True,
-    "then": True,
-    "else": True,
-    "items": False,
-    "additionalItems": False,
-    "contains": False,
-    "additionalProperties": False,
-    "propertyNames": False,
-    "unevaluatedItems": False,
-    "unevaluatedProperties": False,
-    "contentSchema": False,
-}
-_ARRAY_KEYWORDS: Mapping[str, bool] = {
-    "allOf": True,
-    "anyOf": True,
-    "oneOf": True,
-    "prefixItems": False,
-    "items": False,
-}
-_OBJECT_KEYWORDS: Mapping[str, bool | None] = {
-    "dependentSchemas": True,
-    "dependencies": True,  # The compiler enforces this draft-07 keyword in every dialect.
-    "properties": False,
-    "patternProperties": False,
-    "$defs": None,
-    "definitions": None,
-}
-_SUBSCHEMA_KEYWORDS = frozenset({*_SINGLE_KEYWORDS, *_ARRAY_KEYWORDS, *_OBJECT_KEYWORDS})
-_REFERENCES = {
-    Dialect.DRAFT_07: ("$ref",),
-    Dialect.DRAFT_2019_09: ("$ref", "$recursiveRef"),
-    Dialect.DRAFT_2020_12: ("$ref", "$dynamicRef"),
-}
-_DEFAULT_URI = "json-schema://document/"
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
 _LEAF = _Cost(size=1, weight=1, depth=0, is_bounded=True)
@@ -146,58 +76,20 @@ class _Analysis:
 
     def __init__(self, root: dict[str, object]) -> None:
         self._root = root
-        self._pointers: dict[int, str] = {}
-        self._resource_of: dict[int, _Resource] = {}
-        self._resources: dict[str, _Resource] = {}
-        # False if a reference's target can depend on the path that validation took. See `SchemaCost`.
-        self._has_static_references = True
+        self._references = References(root)
+        self._pointers = self._references.pointers
         self._costs: dict[int, _Cost] = {}
         # The subschemas that are being weighed. Meeting one of them again means recursion.
         self._in_progress: set[int] = set()
 
     def run(self) -> SchemaCost:
-        self._index_subschemas()
+        if self._references.errors:
+            raise self._references.errors[0]
         self._reject_cycles()
         for pointer, schema in walk_schema("", self._root):
             self._weigh(pointer, schema, depth=0)
         cost = self._costs[id(self._root)]
-        return SchemaCost(cost.weight, cost.is_bounded and self._has_static_references)
-
-    def _index_subschemas(self) -> None:
-        """Record the JSON Pointer and the resource of every subschema, and the subschema that each anchor names."""
-        stack: list[tuple[str, object, _Resource | None]] = [("", self._root, None)]
-        while stack:
-            pointer, schema, parent = stack.pop()
-            if not isinstance(schema, dict):
-                continue
-            self._pointers[id(schema)] = pointer
-            resource = self._resource_of[id(schema)] = self._enter(pointer, schema, parent)
-            for name in _anchor_names(schema, resource.dialect):
-                if resource.anchors.setdefault(name, schema) is not schema:  # The anchor is repeated.
-                    self._has_static_references = False
-            stack += [(child.pointer, child.schema, resource) for child in _children(pointer, schema)]
-
-    def _enter(self, pointer: str, schema: dict[str, object], parent: _Resource | None) -> _Resource:
-        """Return the resource that a schema belongs to: a new one if it has an `$id`, or else its parent's."""
-        dialect = dialect_of(schema, parent.dialect if parent else DEFAULT_DIALECT)
-        if dialect is None:
-            raise InvalidSchema(
-                f"{pointer}/$schema",
-                "only JSON Schema 2020-12, 2019-09 and draft-07 are supported; declare one of them",
-            )
-        identifier = _identifier(schema, dialect)
-        if parent is not None and identifier is None:
-            if dialect is not parent.dialect:
-                raise InvalidSchema(f"{pointer}/$schema", "a subschema needs its own $id to declare another dialect")
-            return parent
-        uri = _join(f"{pointer}/$id", parent.uri if parent else _DEFAULT_URI, (identifier or "").partition("#")[0])
-        resource = _Resource(schema, uri, dialect, {})
-        # Tools that inline references copy a resource together with its $id, so an identical copy is allowed.
-        if self._resources.setdefault(uri, resource).root != schema:
-            raise InvalidSchema(f"{pointer}/$id", "a different schema has the same $id; give each one its own")
-        if parent is not None:
-            self._has_static_references = False
-        return resource
+        return SchemaCost(cost.weight, cost.is_bounded and self._references.is_static)
 
     def _reject_cycles(self) -> None:
         """Raise `InvalidSchema` if a cycle of references would validate the same value forever."""
@@ -225,39 +117,14 @@ class _Analysis:
                     location = self._pointers[id(child.schema)]
                     path.append((child.schema, self._in_place_children(location, child.schema)))
 
-    def _in_place_children(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
+    def _in_place_children(self, pointer: str, schema: dict[str, object]) -> Iterator[Child]:
         return (child for child in self._applied_children(pointer, schema) if child.in_place)
 
-    def _applied_children(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
+    def _applied_children(self, pointer: str, schema: dict[str, object]) -> Iterator[Child]:
         """Yield the direct subschemas and `$ref` targets that validation uses. Entries of `$defs` are skipped."""
-        yield from (child for child in _children(pointer, schema) if child.in_place is not None)
-        resource = self._resource_of[id(schema)]
-        for keyword in _REFERENCES[resource.dialect]:
-            if keyword in schema:
-                location = f"{pointer}/{keyword}"
-                yield _Child(location, self._resolve(location, schema[keyword], resource), in_place=True)
-
-    def _resolve(self, pointer: str, reference: object, source: _Resource) -> object:
-        """Return the subschema that a reference inside `source` points to, or raise `InvalidSchema`."""
-        if not isinstance(reference, str):
-            raise InvalidSchema(pointer, "a reference must be a string")
-        address, _, fragment = reference.partition("#")
-        resource = self._resources.get(_join(pointer, source.uri, address)) if address else source
-        if resource is None:
-            raise InvalidSchema(pointer, "external references are not supported: move the referenced schema into $defs")
-        fragment = unquote(fragment)
-        target: object
-        if fragment and not fragment.startswith("/"):
-            target = resource.anchors.get(fragment)
-        else:
-            target = resource.root
-            for part in fragment.split("/")[1:]:
-                target = _step(target, part.replace("~1", "/").replace("~0", "~"))
-        if isinstance(target, bool) or id(target) in self._pointers:
-            return target
-        raise InvalidSchema(
-            pointer, "the reference does not resolve to a schema: use an anchor or a pointer such as #/$defs/address"
-        )
+        yield from (child for child in children(pointer, schema) if child.in_place is not None)
+        for keyword in self._references.keywords(schema):
+            yield Child(f"{pointer}/{keyword}", self._references.resolve(schema, keyword), in_place=True)
 
     def _weigh(self, pointer: str, schema: object, depth: int) -> _Cost:
         """Return the cost of a schema at the given nesting depth, with its references expanded."""
@@ -302,74 +169,11 @@ def _check_depth(schema: dict[str, object]) -> None:
         stack += [(child, depth + 1) for child in _json_children(value) if isinstance(child, dict | list)]
 
 
-def _identifier(schema: dict[str, object], dialect: Dialect) -> str | None:
-    """Return the schema's `$id` if it starts a new resource."""
-    identifier = schema.get("$id")
-    if not isinstance(identifier, str):
-        return None
-    # In draft-07, an $id such as "#address" is an anchor, and an $id beside $ref is ignored.
-    if dialect is Dialect.DRAFT_07 and (identifier.startswith("#") or "$ref" in schema):
-        return None
-    return identifier
-
-
-def _anchor_names(schema: dict[str, object], dialect: Dialect) -> list[str]:
-    if dialect is Dialect.DRAFT_07:
-        identifier = schema.get("$id")
-        return [identifier[1:]] if isinstance(identifier, str) and identifier.startswith("#") else []
-    return [name for name in (schema.get("$anchor"), schema.get("$dynamicAnchor")) if isinstance(name, str)]
-
-
-def _join(pointer: str, base: str, address: str) -> str:
-    """Resolve a URI reference that has no fragment (RFC 3986, section 5)."""
-    scheme, _, rest = base.partition(":")
-    try:
-        if urlsplit(address).scheme:
-            return address
-        # urljoin() ignores a base whose scheme it does not know.
-        return scheme + urljoin(f"http:{rest}", address).removeprefix("http")
-    except ValueError:
-        raise InvalidSchema(pointer, "the value is not a valid URI") from None
-
-
 def _json_children(value: object) -> Iterator[object]:
     if isinstance(value, dict):
         yield from value.values()
     elif isinstance(value, list):
         yield from value
-
-
-def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-    """Yield the direct subschemas, skipping keywords whose values have the wrong type."""
-    for keyword, value in schema.items():
-        location = f"{pointer}/{keyword}"
-        if keyword in _ARRAY_KEYWORDS and isinstance(value, list):
-            for number, subschema in enumerate(value):
-                yield _Child(f"{location}/{number}", subschema, _ARRAY_KEYWORDS[keyword])
-        elif keyword in _SINGLE_KEYWORDS:
-            yield _Child(location, value, _SINGLE_KEYWORDS[keyword])
-        elif keyword in _OBJECT_KEYWORDS and isinstance(value, dict):
-            for name, subschema in value.items():
-                yield _Child(
-                    f"{location}/{name.replace('~', '~0').replace('/', '~1')}", subschema, _OBJECT_KEYWORDS[keyword]
-                )
-
-
-def walk_schema(pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
-    """Yield a schema and then all of its subschemas, each with its JSON Pointer."""
-    yield pointer, schema
-    for child in _children(pointer, schema):
-        if isinstance(child.schema, dict):
-            yield from walk_schema(child.pointer, child.schema)
-
-
-def _step(value: object, part: str) -> object:
-    """Follow one step of a JSON Pointer. Return None if it leads nowhere."""
-    if isinstance(value, dict):
-        return value.get(part)
-    if isinstance(value, list) and re.fullmatch(r"0|[1-9][0-9]{0,5}", part) and int(part) < len(value):
-        return value[int(part)]
-    return None
 
 
 def _own_size(schema: dict[str, object]) -> int:
@@ -378,7 +182,7 @@ def _own_size(schema: dict[str, object]) -> int:
     for keyword, value in schema.items():
         if keyword == "dependencies" and isinstance(value, dict):
             size += sum(len(names) for names in value.values() if isinstance(names, list))
-        elif keyword != "pattern" and keyword not in _SUBSCHEMA_KEYWORDS:
+        elif keyword != "pattern" and keyword not in SUBSCHEMA_KEYWORDS:
             size += _count_values(value)
     return size
 

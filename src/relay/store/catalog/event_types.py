@@ -10,7 +10,7 @@ import asyncpg
 
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.events.routing import MAX_EVENT_TYPES
-from relay.domain.schemas.description import Payload, describe
+from relay.domain.schemas.description import Payload, describe, describing_schema
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db.calls import Connection, on, read_row
@@ -63,8 +63,12 @@ class EventType:
     has_entry: bool = True
     enforced_schema: bytes | None = None  # The newest version.
 
+    def schema(self) -> object:
+        """Return the schema that every page and export uses, or None."""
+        return describing_schema(self.entry.schemas, self.enforced_schema)
+
     def payload(self) -> Payload:
-        """Return the schema and the example that every page, export and test event uses."""
+        """Return the schema and its example. This reads the schema, so call it in a thread."""
         return describe(self.entry.example, self.entry.schemas, self.enforced_schema)
 
 

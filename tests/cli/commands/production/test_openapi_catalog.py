@@ -207,6 +207,33 @@ def test_shared_list_of_types_does_not_reveal_a_flagged_name(shell):
     assert "risk.scored" in warning
 
 
+def test_internal_webhook_is_hidden_and_notes_fail_no_gate(shell):
+    document = sharing_a_list(**{"x-internal": True})
+    fields = {"id": {"example": 1}, "ref": {"type": "string", "pattern": "^in_"}, "margin": {"x-internal": True}}
+    document["webhooks"]["order.sent"] = webhook({"properties": fields, "required": ["ref"]})
+    document["webhooks"]["x-sdk-exclude"] = True
+    done = shell.run("apply", "-", "--json", stdin=json.dumps(document).encode())
+    assert json.loads(done.stdout)["warnings"] == []
+    for name in (b"x-internal", b"`enum`: risk.scored", b"margin", b"/ref", b"x-sdk-exclude"):
+        assert name in done.stderr
+    assert "risk" not in json.dumps(shell.run_json("event-types", "export"))
+
+
+@pytest.mark.parametrize(
+    ("defaults", "headers"),
+    [
+        ({}, ["webhook-id", "webhook-signature", "webhook-timestamp"]),
+        ({"signature": "none", "hmac": {"header": "X-Acme-Signature"}}, ["x-acme-signature"]),
+    ],
+)
+def test_export_has_the_organizations_name_and_signature_headers(shell, defaults, headers):
+    apply(shell, {"settings": {"endpoint_defaults": defaults}, "event_types": {"a": {}}})
+    exported = shell.run_json("event-types", "export")
+    assert "Acme" in exported["info"]["title"]
+    assert [each["name"] for each in exported["components"]["parameters"].values()] == headers
+    assert len(exported["webhooks"]["a"]["post"]["parameters"]) == len(headers)
+
+
 def test_export_of_a_version_that_lists_a_flagged_type_changes_nothing(shell):
     entries = {"invoice.paid": {}, "risk.scored": {"feature_flags": ["beta"]}}
     apply(shell, {"event_types": entries, "schemas": {"invoice.paid/v1": {"enum": list(entries)}}})

@@ -19,13 +19,15 @@ from relay.domain.events.exact_json import decode_exact
 from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.domain.schemas.bundling import is_export_of
 from relay.domain.schemas.compatibility import breaking_warnings
-from relay.domain.schemas.description import payload_schema
+from relay.domain.schemas.description import Payload, describe, payload_schema, with_payload_schema
 from relay.domain.schemas.flagged_names import FlaggedNames
 from relay.domain.schemas.name import SchemaName, format_version
+from relay.domain.schemas.values import parse_schema
 from relay.extras.config_files.services.models import Config, Fields
 from relay.extras.config_files.services.plan import Plan, diff, differing
 from relay.extras.config_files.size import MAX_CONFIG_BYTES
 from relay.services import event_types, schemas
+from relay.services.catalog_examples import validate_examples
 from relay.services.context import Context
 from relay.services.event_types import KEPT_FIELDS, EventTypeGiven
 from relay.services.parsing import parse_body
@@ -142,8 +144,11 @@ async def _read_entry(plan: Plan, catalog: Catalog, name: str, fields: Fields) -
 async def _hide_flagged_names(plan: Plan, name: str, entry: EventTypeGiven, names: FlaggedNames) -> EventTypeGiven:
     """Remove hidden types from the schema's lists, and warn of any other mention, which only its author can reword."""
     if entry.payload_schema:
-        schema = await asyncio.to_thread(names.remove_from, entry.payload_schema)
+        removed: set[str] = set()
+        schema = await asyncio.to_thread(names.remove_from, entry.payload_schema, removed)
         entry = entry.model_copy(update={"payload_schema": schema})
+        if removed:
+            plan.notes.append(f"{name}: these hidden types were removed from an `enum`: {', '.join(sorted(removed))}.")
     shown = [entry.description, entry.example, entry.payload_schema]
     if mentioned := await asyncio.to_thread(names.mentioned_in, shown):
         plan.warnings.append(f"{name} shows customers these flagged types' names: {', '.join(mentioned)}. Remove them.")
@@ -176,7 +181,7 @@ def _described(catalog: Catalog, name: str, entry: Fields | None) -> object:
 async def _is_own_export(name: str, entry: EventTypeGiven, described: object) -> bool:
     if entry.payload_schema is None or described is None or entry.payload_schema == described:
         return False
-    original = decode_exact(msgspec.json.encode(described))
+    original = parse_schema(msgspec.json.encode(described))
     return await asyncio.to_thread(is_export_of, name, entry.payload_schema, original)
 
 
@@ -255,6 +260,26 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
     )
     if len(names) > _MAX_SCHEMA_WARNINGS:
         plan.warnings.append(f"In all, {len(names):,} schemas that are not in the file stay active.")
+
+
+async def note_missing_examples(ctx: Context, plan: Plan, catalog: Catalog, config: Config) -> None:
+    """Name the fields that keep Relay from assembling a valid example for one of the file's types."""
+    newest = catalog.newest()
+    listed = {*config.event_types, *(name.partition("/")[0] for name in config.schemas)}
+    names = sorted(name for name in listed if catalog.entries.get(name, {}).get("example") is None)
+    if not names:
+        return
+
+    def read(name: str) -> Payload:
+        described = with_payload_schema(None, catalog.entries.get(name, {}).get("payload_schema"))
+        return describe(None, described, catalog.schemas[newest[name]] if name in newest else None)
+
+    payloads = await asyncio.to_thread(lambda: [read(name) for name in names])
+    for name, example in zip(names, await validate_examples(ctx, payloads), strict=True):
+        if fields := ", ".join(dict.fromkeys(filter(None, example.invalid))):
+            plan.notes.append(f"{name} has no example. Give these fields a valid one: {fields}.")
+        elif example.invalid:
+            plan.notes.append(f"{name} has no example, because Relay cannot assemble a valid one. Give it one.")
 
 
 async def check_examples(ctx: Context, plan: Plan, catalog: Catalog) -> None:

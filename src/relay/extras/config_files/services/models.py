@@ -111,6 +111,12 @@ class ConfigApplied(ResponseModel):
         examples=[[["endpoints", "ledger"]]],
     )
     warnings: list[str] = Field(examples=[[]])
+    notes: list[str] = Field(
+        default=[],
+        exclude_if=lambda notes: not notes,
+        description="Present if there are remarks on the catalog. Unlike `warnings`, they should not fail a CI check.",
+        examples=[["invoice.paid has no example. Give these fields a valid one: /id."]],
+    )
     impact: Impact | None = Field(
         description="The effect on recent events, in a dry run or with `preview`. Null if there is nothing to try, "
         "or if the preview failed, which adds a warning."

@@ -63,7 +63,7 @@ async def show_catalog(visit: PageVisit, errors: dict[str, str] | None = None) -
 
 
 def _field_paths(types: list[EventTypeShown]) -> dict[str, str]:
-    schemas = {each.type: each.stored.payload().schema for each in types}
+    schemas = {each.type: each.stored.schema() for each in types}
     return {name: field_paths(msgspec.json.encode(schema)) for name, schema in schemas.items() if schema}
 
 
