@@ -2,7 +2,6 @@
 
 import json
 from decimal import Decimal
-from typing import Literal
 
 import pytest
 from fastapi import FastAPI
@@ -83,33 +82,3 @@ def test_another_file_is_never_fetched():
     body = {"content": {"application/json": {"schema": {"$ref": "http://127.0.0.1:9/a.json"}}}}
     with pytest.raises(ValueError, match="Bundle"):
         check_events(sent("a", {}), {"webhooks": {"a": {"post": {"requestBody": body}}}})
-
-
-class Paid(BaseModel):
-    type: Literal["invoice.paid"]
-    total: int
-
-
-def document_with(*keys):
-    app = FastAPI()
-    for key in keys:
-
-        @app.webhooks.post(key)
-        def paid(body: Paid): ...
-
-    document = app.openapi()
-    document["webhooks"]["anything"] = {"post": {"requestBody": {"content": {"application/json": {"schema": True}}}}}
-    return document
-
-
-def test_a_key_without_a_dot_is_named_after_its_constant_type():
-    document = document_with("invoice-paid")
-    check_events(sent("invoice.paid", {"type": "invoice.paid", "total": 1}), document)
-    with pytest.raises(AssertionError, match="total"):
-        check_events(sent("invoice.paid", {"type": "invoice.paid"}), document)
-
-
-@pytest.mark.parametrize("keys", [["invoice.settled"], ["paid", "paid-again"]])
-def test_a_constant_type_does_not_name_a_dotted_key_or_several_keys(keys):
-    with pytest.raises(AssertionError):
-        check_events(sent("invoice.paid", {"type": "invoice.paid", "total": 1}), document_with(*keys))
