@@ -154,6 +154,8 @@ SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
 SVIX_JAVA_SDK = "com.svix:svix:1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
+CATALOG_NPM_PACKAGES = ("@sinclair/typebox@0.34.52", "zod@4.6.7")
+CATALOG_PYTHON_PACKAGES = ("datamodel-code-generator==0.118.0", "openapi-spec-validator==0.9.0")
 GITHUB_OPENAPI = "@octokit/openapi@24.0.0"
 ASYNCSSH = "asyncssh==2.25.0"
 
@@ -336,6 +338,12 @@ def install_svix(target: Path) -> None:
     run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", target / "oldest", OLDEST_SVIX_SDK)
 
 
+def install_catalog(target: Path) -> None:
+    """Install libraries that write JSON Schemas, and programs that read the catalog's export."""
+    run(sys.executable, "-m", "pip", "install", "--target", target / "python", *CATALOG_PYTHON_PACKAGES)
+    npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *CATALOG_NPM_PACKAGES)
+
+
 def install_vendors(target: Path) -> None:
     """Install the vendors' large SDKs. The development lock has the other packages that their verifiers import."""
     run(
@@ -396,6 +404,7 @@ def install_generators(target: Path) -> None:
 INSTALLERS: dict[str, Callable[[Path], None]] = {
     "actionlint": partial(install_conda, ["actionlint=1.7.12", "shellcheck=0.11.0"]),
     "apache": partial(unpack_debian, ["apache2-bin"]),
+    "catalog": install_catalog,
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "engine": install_engine,
