@@ -179,5 +179,10 @@ def test_fit_that_assumed_a_broken_definition_is_not_reused():
     assert {"order.total", "line.order.total"} <= set(named(schema(STRING), schema(NUMBER)))
 
 
+def test_union_of_hundreds_of_models_is_compared():
+    members = [model("id", kind={"const": f"kind{n}"}) for n in range(250)]
+    assert named({"oneOf": members}, {"oneOf": [*members[1:], model(kind={"const": "kind0"})]}) == ["id"]
+
+
 def test_change_to_the_whole_payload_is_reported():
     assert len(warnings(STRING, NUMBER)) == 1

@@ -31,6 +31,7 @@ Part = dict[str, Any]
 Values = dict[Hashable, object]
 """JSON values by their `key_of`."""
 
+_LONG_KEYWORDS = ("type", "enum", "required", "properties", "patternProperties", "prefixItems")
 _NULL: Part = {"type": "null"}
 
 
@@ -136,6 +137,7 @@ class Reader:
         self.references = references
         self._steps_left = max_steps
         self._branches: dict[int, list[_Branch]] = {}
+        self._listed: dict[int, list[Values]] = {}  # The `enum` and `const` of each part.
         self._read: dict[tuple[int, ...], list[Alternative]] = {}
         self._alternatives: dict[tuple[int, ...], list[Alternative]] = {}
 
@@ -192,6 +194,7 @@ class Reader:
     def _combine(self, schema: dict[str, Any], enclosing: tuple[int, ...]) -> list[_Branch]:
         part = in_2020_12(schema, self.references.dialect(schema))
         self.spend(1 + len(part))
+        self._listed[id(part)] = _listed_values(part)
         branches = [_Branch((part,))]
         for keyword, target in self.references.targets(schema).items():
             found = [_Branch(unread=(Unread(schema, keyword),))] if target is None else self._expand(target, enclosing)
@@ -223,8 +226,9 @@ class Reader:
         parts = tuple(part for part in branch.parts if part.keys() != {"$ref"})
         key = (*map(id, parts), *(id(each.schema) for each in branch.unread))
         if key not in self._alternatives:
-            self.spend(sum(len(value) for part in parts for value in part.values() if isinstance(value, dict | list)))
-            values = _listed_values(parts)
+            lists = [part.get(keyword) for part in parts for keyword in _LONG_KEYWORDS]
+            self.spend(sum(len(each) for each in lists if isinstance(each, dict | list)))
+            values = _common([listed for part in parts for listed in self._listed.get(id(part), ())])
             self._alternatives[key] = []
             for type_name in _types(parts, values):
                 own = values and {key: each for key, each in values.items() if includes(type_name, type_of(each))}
@@ -241,14 +245,17 @@ def _one_of(members: list[list[_Branch]]) -> list[_Branch]:
     return branches
 
 
-def _listed_values(parts: Sequence[Part]) -> Values | None:
-    lists = [part["enum"] for part in parts if isinstance(part.get("enum"), list)]
-    lists += [[part["const"]] for part in parts if "const" in part]
-    common = None
-    for listed in lists:
-        values = {key_of(value): value for value in listed}
-        common = values if common is None else {key: value for key, value in common.items() if key in values}
-    return common
+def _listed_values(part: Part) -> list[Values]:
+    lists = [part["enum"]] if isinstance(part.get("enum"), list) else []
+    if "const" in part:
+        lists.append([part["const"]])
+    return [{key_of(value): value for value in listed} for listed in lists]
+
+
+def _common(lists: Sequence[Values]) -> Values | None:
+    if not lists:
+        return None
+    return {key: value for key, value in lists[0].items() if all(key in other for other in lists[1:])}
 
 
 def _types(parts: Sequence[Part], values: Values | None) -> list[str]:

@@ -31,16 +31,24 @@ class Sameness:
     def __init__(self, old: References, new: References) -> None:
         self._old, self._new = old, new
         self._outlines: dict[tuple[int, int], _Outline] = {}
+        self._rules: dict[tuple[int, str], _Outline] = {}
         self._is_same: dict[_Pair, bool] = {}
         self._steps_left = _MAX_STEPS
 
     def of_keyword(self, keyword: str, old: dict[str, Any], new: dict[str, Any]) -> bool:
         """Return whether two schemas have the same rule under one keyword."""
-        before, after = ({keyword: schema.get(keyword)} for schema in (old, new))
-        if _own_rules(before) != _own_rules(after):
+        (rules, inner), (new_rules, new_inner) = self._rule(old, keyword), self._rule(new, keyword)
+        self._steps_left -= 1 + len(inner)
+        if self._steps_left <= 0 or rules != new_rules:
             return False
-        inner = {child.pointer: child.schema for child in children("", after)}
-        return all(self.of(child.schema, inner[child.pointer]) for child in children("", before))
+        return all(self.of(inner[place], new_inner[place]) for place in inner)
+
+    def _rule(self, schema: dict[str, Any], keyword: str) -> _Outline:
+        if (id(schema), keyword) not in self._rules:
+            rule = {keyword: schema[keyword]} if keyword in schema else {}
+            inner = {child.pointer: child.schema for child in children("", rule)}
+            self._rules[id(schema), keyword] = _own_rules(rule), inner
+        return self._rules[id(schema), keyword]
 
     def of(self, old: object, new: object) -> bool:
         """Return whether two subschemas are the same. A pair differs if any pair that it leads to differs."""

@@ -45,7 +45,7 @@ def key_of(value: object) -> Hashable:
     if isinstance(value, dict):
         return frozenset((name, key_of(each)) for name, each in value.items())
     if isinstance(value, list):
-        return tuple(map(key_of, value))
+        return frozenset({*enumerate(map(key_of, value)), "array"})  # Unlike a tuple, it remembers its hash.
     if isinstance(value, str):
         return value
     number = number_of(value)
