@@ -127,6 +127,7 @@ def test_change_inside_a_container_or_a_union_is_named(old, new, path):
         ({"type": "boolean"}, {"enum": [False, True]}),
         ({"not": {"const": "a"}, "maxLength": 1}, {"not": {"const": "a", "title": "A"}, "maxLength": 2}),
         (False, STRING),
+        ({"not": {"const": "a"}}, {"not": {"const": "a"}, "type": ["string", "number"]}),
         ({"propertyNames": {"maxLength": 1}}, {"propertyNames": {"maxLength": 2}}),
         ({"type": "string", "enum": [1]}, STRING),
     ],
@@ -163,10 +164,13 @@ def test_part_that_cannot_be_decided_warns_only_if_it_changed(old, new):
 
 
 def test_limit_of_work_keeps_the_changes_that_were_found():
-    def schema(total, many):
-        return having(total=total, x=many) | {"type": ["object", "null"]}
+    def schema(total, members):
+        return having(total=total, x={"anyOf": members}) | {"type": ["object", "null"]}
 
-    assert named(schema(STRING, MANY), schema(NUMBER, {"allOf": MANY["allOf"][:-1]})) == ["total", "x"]
+    members = [{"required": [f"a{n}"]} for n in range(900)]
+    total, rest = warnings(schema(STRING, members), schema(NUMBER, members[::-1]))
+    assert "`total`" in total
+    assert re.search("may break.*`x`", rest)
 
 
 def test_fit_that_assumed_a_broken_definition_is_not_reused():

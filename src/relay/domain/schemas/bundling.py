@@ -134,7 +134,7 @@ class _Bundle:
         A mapping adds no definition, because a shared base schema lists every event's payload, including hidden ones.
         """
         given = discriminator.get("mapping")
-        targets = {}
+        targets: dict[str, object] = {}
         for tag, to in given.items() if isinstance(given, dict) else ():
             places = [to, *(f"{location}{to}" for location in (_COMPONENTS, _DEFINITIONS, "#/definitions/"))]
             found = [self._references.find(schema, place) for place in places]
