@@ -320,7 +320,7 @@ async def test_withdrawn_version_in_a_cached_catalog_is_not_an_outage(harness):
 async def test_example_that_violates_its_schema_gets_a_warning(harness):
     requests = [
         ("PUT", "/v1/event-types/a", {"example": 1}),
-        ("PUT", "/v1/schemas/a/v1", {"type": "string"}),
+        ("PUT", "/v1/schemas/a/v1", {"maximum": 0}),
         ("PUT", "/v1/event-types/a", {"example": 2}),
         ("POST", "/v1/config/apply", {"config": {"event_types": {"a": {"example": 3}}}}),  # This also omits a/v1.
         ("POST", "/v1/config/apply", {"config": {"schemas": {"a/v2": {}}}, "dry_run": True}),
