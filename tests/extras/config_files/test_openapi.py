@@ -32,6 +32,22 @@ def test_unreadable_entry_of_a_live_type_is_still_listed():
     assert read_webhooks(document, {"b": []})[0].value["event_types"]["b"] == {}
 
 
+@pytest.mark.parametrize("catalog", [{}, {"b": []}])
+@pytest.mark.parametrize(
+    ("item", "flags"),
+    [
+        (webhook({"x-internal": True, "requestBody": {"$ref": "other.yaml"}}), ["internal"]),
+        (webhook({"x-svix-feature-flags": ["beta"], "requestBody": {"$ref": "other.yaml"}}), ["beta"]),
+        (webhook({"x-svix-feature-flags": [2027]}), ["internal"]),
+        ({"$ref": "other.yaml", "x-internal": True}, ["internal"]),
+    ],
+)
+def test_unreadable_entry_of_a_hidden_type_is_still_hidden(item, flags, catalog):
+    document = load(json.dumps({"webhooks": {"a": webhook(), "b": item}}).encode())
+    section, _ = read_webhooks(document, catalog)
+    assert section.value["event_types"]["b"] == {"feature_flags": flags}
+
+
 @pytest.mark.parametrize("field", ["type", "event_type"])
 @pytest.mark.parametrize(("values", "count"), [(["a.paid", "a.sent"], 1), (["a.status", "a.sent"], 0)])
 def test_name_that_the_payload_disputes_is_noted(field, values, count):
@@ -88,7 +104,7 @@ def test_unusable_part_is_left_out_with_a_note(given):
 
 def test_flagged_type_is_never_imported_without_its_flags():
     entries, _ = read({"a": webhook({"x-svix-feature-flag": "beta"}), "b": webhook({"x-svix-feature-flags": [{}]})})
-    assert {name: entry["feature_flags"] for name, entry in entries.items()} == {"a": ["beta"]}
+    assert {name: entry["feature_flags"] for name, entry in entries.items()} == {"a": ["beta"], "b": ["internal"]}
 
 
 def test_schemas_that_exceed_one_request_are_left_out_by_name():
