@@ -27,6 +27,12 @@ def test_key_that_cannot_be_a_type_and_an_odd_entry_are_left_out_by_name():
     assert {note.split()[0] for note in notes} == odd.keys()
 
 
+def test_type_keeps_its_name_when_its_schema_becomes_too_large():
+    schema = {"properties": {"type": {"const": "invoice.paid"}}, "description": "a" * 300_000}
+    entries, _ = read({"InvoicePaid": webhook(schema=schema)})
+    assert list(entries) == ["invoice.paid"]
+
+
 def test_unreadable_entry_of_a_live_type_is_still_listed():
     document = load(json.dumps({"webhooks": {"a": webhook(), "b": {}}}).encode())
     assert read_webhooks(document, {"b": []})[0].value["event_types"]["b"] == {}
