@@ -30,6 +30,17 @@ def test_parallel_lists_keep_their_positions():
     }
 
 
+def test_descriptions_of_hidden_values_are_removed():
+    schema = {"enum": ["a.beta", "a.public"], "x-enumDescriptions": {"a.beta": "Secret", "a.public": "Known"}}
+    assert PUBLIC.remove_from(schema, set()) == {"enum": ["a.public"], "x-enumDescriptions": {"a.public": "Known"}}
+
+
+def test_discriminator_loses_a_hidden_type_that_shares_a_visible_schema():
+    kept = {"a.public": "#/$defs/Shared", "a.either": "#/$defs/Own"}
+    schema = {"discriminator": {"propertyName": "type", "mapping": kept | {"a.beta": "#/$defs/Shared"}}}
+    assert PUBLIC.remove_from(schema, set()) == {"discriminator": {"propertyName": "type", "mapping": kept}}
+
+
 @pytest.mark.parametrize(
     "schema",
     [

@@ -32,19 +32,30 @@ class FlaggedNames:
         if isinstance(schema.get("enum"), list) and (shortened := self._shortened_lists(schema)):
             copied |= shortened
             removed.update(name for name in schema["enum"] if isinstance(name, str) and self._is_hidden(name))
+        discriminator = schema.get("discriminator")
+        if isinstance(discriminator, dict) and isinstance(discriminator.get("mapping"), dict):
+            copied["discriminator"] = discriminator | {"mapping": self._shortened_mapping(discriminator["mapping"])}
         return copied
 
-    def _shortened_lists(self, schema: dict[str, Any]) -> dict[str, list[object]]:
-        """Shorten an `enum` of event types, and extensions such as `x-enum-varnames` that follow its positions."""
+    def _shortened_mapping(self, mapping: dict[str, object]) -> dict[str, object]:
+        """Drop the hidden types that share a visible type's schema. Any other one stays, so that it is reported."""
+        types = [name for name in mapping if name in self.flags_by_type]
+        visible = [mapping[name] for name in types if not self._is_hidden(name)]
+        return {name: target for name, target in mapping.items() if not (self._is_hidden(name) and target in visible)}
+
+    def _shortened_lists(self, schema: dict[str, Any]) -> dict[str, object]:
+        """Shorten an `enum` of event types, and extensions such as `x-enum-varnames` that describe its values."""
         names = [each if isinstance(each, str) else "" for each in schema["enum"]]
         kept = [index for index, name in enumerate(names) if not self._is_hidden(name)]
         if not any(names[index] in self.flags_by_type for index in kept):
             return {}  # It lists other values, or would become empty.
-        shortened = {}
+        shortened: dict[str, object] = {}
         for keyword, values in schema.items():
             has_same_length = isinstance(values, list) and len(values) == len(names)
             if has_same_length and keyword.startswith(("enum", "x-enum")):
                 shortened[keyword] = [values[index] for index in kept]
+            elif isinstance(values, dict) and keyword.startswith("x-enum"):
+                shortened[keyword] = {name: each for name, each in values.items() if not self._is_hidden(name)}
         return shortened
 
     def mentioned_in(self, value: object) -> list[str]:
