@@ -89,3 +89,9 @@ for level in LEVELS.values():
 )
 def test_schema_without_examples_or_with_a_huge_one_has_none(schema):
     assert example_of(schema).value is None
+
+
+def test_listed_value_is_the_fields_default():
+    kind = {"enum": ["invoice.paid", "order.sent"], "default": "order.sent"}
+    schema = {"properties": {"type": kind, "id": {"example": 1}}, "required": ["type"]}
+    assert example_of(schema).value == {"type": "order.sent", "id": 1}

@@ -113,7 +113,8 @@ class _Builder:
         if alternative.values is not None:
             allowed = list(alternative.values.values())
             fitting = [each for each in written if each in allowed]
-            return self._given((fitting or allowed)[0], has_example=bool(fitting))
+            defaults = [each for each in alternative.all("default") if each in allowed]
+            return self._given((fitting or defaults or allowed)[0], has_example=bool(fitting))
         if written:
             return self._given(written[0], has_example=True)
         if alternative.type == "object" or alternative.fields:
