@@ -95,3 +95,15 @@ def test_listed_value_is_the_fields_default():
     kind = {"enum": ["invoice.paid", "order.sent"], "default": "order.sent"}
     schema = {"properties": {"type": kind, "id": {"example": 1}}, "required": ["type"]}
     assert example_of(schema).value == {"type": "order.sent", "id": 1}
+
+
+def test_member_of_a_union_that_another_extends_is_preferred():
+    price = {"properties": {"amount": {"example": 5}}, "required": ["amount"]}
+    legacy = {"properties": {"amount": {"example": 5}, "legacy": {"const": True}}, "required": ["amount", "legacy"]}
+    assert example_of({"oneOf": [legacy, price]}).value == {"amount": 5}
+
+
+def test_extended_member_of_a_union_is_used_if_only_it_has_an_example():
+    price = {"properties": {"amount": {"type": "integer"}}, "required": ["amount"]}
+    legacy = {"properties": {"amount": {"example": 5}, "legacy": {"const": True}}, "required": ["amount", "legacy"]}
+    assert example_of({"anyOf": [legacy, price]}).value == {"amount": 5, "legacy": True}

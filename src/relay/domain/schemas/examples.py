@@ -89,12 +89,27 @@ class _Builder:
     def sample(self, schemas: Sequence[object]) -> _Sample | None:
         """Return the first alternative that has an example, or else the first that needs no guess. Null comes last."""
         samples = []
-        for alternative in sorted(self._reader.read(schemas), key=lambda each: each.type == "null"):
+        alternatives = sorted(self._reader.read(schemas), key=lambda each: each.type == "null")
+        for alternative in alternatives:
             if sample := self._of(alternative):
+                sample = self._of_base(sample, alternative, alternatives) or sample
                 samples.append(sample)
                 if sample.has_example and not sample.is_guess:
                     break
         return min(samples, key=lambda each: (each.is_guess, not each.has_example), default=None)
+
+    def _of_base(self, sample: _Sample, own: Alternative, alternatives: Sequence[Alternative]) -> _Sample | None:
+        """Return the sample of an alternative that `own` extends. A `oneOf` rejects a value that fits them both."""
+        if not (own.required and isinstance(sample.value, dict)):
+            return None
+        self._reader.spend(len(alternatives) // 100)
+        for other in alternatives:
+            if not (other.required and other.required.keys() < own.required.keys()):
+                continue
+            base = self._of(other)
+            if base and base.has_example == sample.has_example and not base.is_guess:
+                return base
+        return None
 
     def _of(self, alternative: Alternative) -> _Sample | None:
         if alternative in self._samples:
