@@ -66,6 +66,20 @@ async def test_dismissal_by_the_previous_release_ends_the_conversion(harness):
     assert (await skipped(harness, path), await harness.count("skip_conversions")) == (0, 0)
 
 
+@pytest.mark.parametrize(("is_converted", "is_offered"), [(True, True), (False, False)])
+async def test_dismissal_limits_the_offer_only_if_its_events_have_no_dead_letters(harness, is_converted, is_offered):
+    path, _ = await skip_in_old_form(harness, 2)
+    await harness.sql("update disabled_periods set dismissed_until = null")
+    if is_converted:
+        await convert(harness)
+    await harness.send("POST", f"{path}/dismiss")
+    await harness.send("POST", f"{path}/resume")
+
+    changed = await harness.send("PATCH", path, {"event_types": ["invoice.paid", "other.type"]})
+
+    assert ("--missing-since" in str(changed.json().get("warnings"))) is is_offered
+
+
 async def test_failing_conversion_holds_up_no_other(harness):
     path, _ = await skip_in_old_form(harness, 2)
     await harness.sql(

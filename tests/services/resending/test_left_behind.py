@@ -4,9 +4,11 @@ import asyncio
 import json
 import re
 import shlex
+from pathlib import Path
 
 import pytest
 
+from relay import store
 from relay.store.recoveries.left_behind import MAX_EVENTS
 from tests.cli.conftest import Shell
 from tests.services.failures.disabling import act
@@ -16,6 +18,7 @@ from tests.services.resending.replays import pending
 from tests.support.asgi import served
 from tests.support.failing import exhaust, fail, succeed, sweep
 
+DISMISSALS_BACKFILL = next(Path(store.__file__).parent.glob("migrations/*_dismissed_periods.backfill.sql"))
 NEW_URL = "https://new.example.com/hooks"
 
 
@@ -186,7 +189,7 @@ async def test_offer_omits_what_was_dismissed_before_the_upgrade(harness, operat
         endpoint["tenant"],
         endpoint["id"],
     )
-    await harness.sql("update schema_migrations set applied_at = now() where number > release_schema('0.12.0')")
+    await harness.sql(DISMISSALS_BACKFILL.read_text(), None)
     later = await post_alone(harness, "b")
 
     assert (await recover(harness, since=None, endpoint=endpoint["id"]))["warnings"] == []

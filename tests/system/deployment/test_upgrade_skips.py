@@ -1,6 +1,7 @@
 """The real 0.12.0 skips events, and runs beside this version and after it. None is lost, or sent once dismissed."""
 
 import json
+import re
 
 import pytest
 
@@ -150,3 +151,53 @@ async def test_previous_release_sends_the_missing_events_after_a_rollback(old, i
     await endpoints.until(lambda: (endpoints.missing("kept"), endpoints.missing("dismissed")) == (3, 1), "counted")
     assert sorted(await endpoints.recover("kept")) == ["before", "rolled back", "upgraded"]
     assert await endpoints.recover("dismissed", since="2020-01-01") == ["rolled back"]
+
+
+@from_release("0.12.0")
+async def test_dismissal_by_the_previous_release_holds_after_the_next_upgrade(old, installation, receiver):
+    old_services = list(installation.services)
+    endpoints = Endpoints(installation, receiver)
+    for name in ("earlier", "manual", "by_period"):
+        endpoints.add(name)
+        endpoints.repair(name)
+    endpoints.act("earlier", "disable")
+    endpoints.post("earlier", "dismissed")
+    endpoints.act("earlier", "dismiss")
+    endpoints.post("earlier", "kept")
+
+    migrate(installation)
+    for service in old_services:
+        assert service.stop() == 0
+    new_services = installation.gateway(), installation.dispatcher()
+    endpoints.gateway = new_services[0]
+    endpoints.add("gone")
+    endpoints.post("gone", "failed")
+    is_disabled = "select exists (select from endpoints where name = 'gone' and status = 'disabled')"
+    await eventually(lambda: installation.value(is_disabled), TIMEOUT_SECONDS, "gone is disabled")
+    endpoints.repair("gone")
+    endpoints.post("gone", "dismissed")
+
+    for service in new_services:
+        assert service.stop() == 0
+    with old.running_in(installation):
+        old_services = installation.gateway(), installation.dispatcher()
+    endpoints.gateway = old_services[0]
+    endpoints.act("manual", "disable")
+    for name in ("gone", "manual"):
+        endpoints.post(name, "dismissed")
+        endpoints.act(name, "dismiss")
+        endpoints.post(name, "kept")
+    endpoints.act("by_period", "disable")
+    endpoints.post("by_period", "passed")
+    endpoints.act("by_period", "resume")
+    assert await endpoints.recover("by_period", missing_since="2020-01-01") == ["passed"]
+
+    for service in old_services:
+        assert service.stop() == 0
+    endpoints.gateway, _ = installation.gateway(), installation.dispatcher()
+    assert sorted(await endpoints.recover("gone")) == ["failed", "kept"]
+    for name in ("earlier", "manual"):
+        (offer,) = endpoints.act(name, "resume")["warnings"]
+        since = re.search(r"--missing-since ([^ `]+)", str(offer))[1]
+        assert await endpoints.recover(name, missing_since=since) == ["kept"]
+    assert installation.run("admin", "verify").returncode == 0

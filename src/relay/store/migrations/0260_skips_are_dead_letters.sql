@@ -1,6 +1,7 @@
 -- An event that skips an endpoint is a dead letter. Queue the conversion of the events that were skipped until now.
 -- Gateways must reload their rules in the transaction that installs `active_patterns`.
--- functions: is_disabled_by_relay, is_turned_off, active_patterns, bump_rules
+-- functions: is_disabled_by_relay, is_turned_off, active_patterns, bump_rules, record_disabled_period
+-- functions: skips, is_missing, is_skipped, closing_outcome, session_schema, apply_older_dismissal
 
 select lock_alone(array['endpoints'::regclass, 'disabled_periods'::regclass]);
 
@@ -8,6 +9,8 @@ drop trigger endpoints_skipped_subscriptions on endpoints;
 drop trigger endpoints_copied_subscriptions on endpoints;
 drop function record_skipped_subscription();
 delete from schema_functions where name = 'record_skipped_subscription';
+
+alter table disabled_periods add column dismissed_until timestamptz;
 
 create table skip_conversions (
     id bigint generated always as identity primary key,
@@ -32,6 +35,9 @@ select bump_rules(p.endpoint_id) from disabled_periods p where p.enabled_at is n
 update skipped_subscriptions k set until_version = (select v.rules from versions v) where k.until_version is null;
 update disabled_periods p set missing_versions = p.missing_versions * int8range(null, (select v.rules from versions v))
 where p.enabled_at is null and p.skips;
+
+create trigger disabled_periods_older_dismissal before update of missing_versions on disabled_periods
+    for each row execute function apply_older_dismissal();
 
 -- `missing_versions` leaves out the dismissed events, and `rules_versions` ends when a user confirmed the disabling.
 -- The events that a user's disabling skipped are converted only for a running recovery that was asked to send them.
