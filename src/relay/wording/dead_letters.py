@@ -11,6 +11,7 @@ OMITS_SKIPPED = "Events that disabled endpoints skipped are left out."
 _OBSTACLES = {
     "endpoint_stopped": "a user or the receiver stopped the endpoint. Resume it, then recover it",
     "endpoint_disabled": "the endpoint is disabled. Recover it instead, or resume it first",
+    "dismissed": "a dismissal is still in progress",
     "endpoint_removed": "the endpoint was deleted",
     "source_changed": "the endpoint's source has changed since",
     "no_route": "no endpoint subscribes to the type",

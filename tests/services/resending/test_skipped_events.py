@@ -9,6 +9,7 @@ from relay.store.dead_letters.jobs import BulkSteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act
 from tests.services.ordering.ordered_events import claim, drain, post
+from tests.services.resending import replays
 from tests.services.resending.recoveries import finish, outage, start, step
 from tests.services.resending.replays import pending
 from tests.support.backfills import run_backfill
@@ -118,6 +119,42 @@ async def test_recovery_waits_for_a_large_dismissal_and_sends_only_later_events(
     assert (await pending(harness, endpoint)).keys() == {failed["receipt_id"], later["receipt_id"]}
     assert await harness.count("audit where action = 'dead_letters.discard'") == 2
     await assert_consistent_through(harness.database)
+
+
+async def resume_during_a_large_dismissal(harness):
+    """Return an endpoint with 3 dismissed events left to discard, its failed event, and one that it skipped later."""
+    endpoint, (failed, *_) = await outage(harness, 3, "gone")
+    for _ in range(BATCH // 100):
+        await harness.post_batch(100)
+    assert await dismiss(harness, endpoint) == (BATCH, True)
+    later = await harness.post_event()
+    await act(harness, endpoint, "resume")
+    return endpoint, failed, later
+
+
+async def test_bulk_resend_leaves_the_rest_of_a_large_dismissal_alone(harness):
+    endpoint, failed, later = await resume_during_a_large_dismissal(harness)
+
+    for dry_run in (True, False):
+        wanted = {"consumer": endpoint["name"], "dry_run": dry_run}
+        result = (await harness.send("POST", "/v1/dead-letters/redrive", wanted)).json()
+        assert (result["count"], result["left_alone"]) == (2, {"dismissed": 3})
+
+    assert (await pending(harness, endpoint)).keys() == {failed["receipt_id"], later["receipt_id"]}
+
+
+async def test_replay_waits_for_a_large_dismissal_and_sends_only_later_events(harness):
+    endpoint, _, later = await resume_during_a_large_dismissal(harness)
+    await replays.start(harness, endpoint, "missing")
+    await replays.finish(harness)
+    assert await pending(harness, endpoint) == {}
+
+    while await BulkSteps(harness.database, entropy=os.urandom).take_step():
+        pass
+    await harness.sql("update replays set next_step_at = now()")
+    await replays.finish(harness)
+
+    assert (await pending(harness, endpoint)).keys() == {later["receipt_id"]}
 
 
 async def test_upgrade_discards_the_failed_tests(harness):

@@ -95,7 +95,7 @@ class DeadLettersCounted(ResponseModel):
         default={},
         exclude_if=lambda counts: not counts,
         description="Present if matches were not resent. It counts them by obstacle: `endpoint_disabled`, "
-        "`endpoint_removed`, `source_changed`, `no_route`, `unfilterable` or `event_missing`.",
+        "`endpoint_removed`, `source_changed`, `dismissed`, `no_route`, `unfilterable` or `event_missing`.",
     )
     omits_skipped: bool = Field(False, exclude_if=lambda is_set: not is_set, description=_OMITS_SKIPPED_HELP)
     tenants: dict[str, int] = Field(

@@ -1,6 +1,7 @@
 """Dismiss an endpoint's missing events, which discards them.
 
-The request discards a batch of each reason, and leaves any more to bulk jobs. A recovery waits for those jobs.
+The request discards a batch of each reason, and leaves any more to bulk jobs. A recovery or a replay waits for those
+jobs, and a bulk resend leaves their events alone.
 """
 
 from __future__ import annotations
