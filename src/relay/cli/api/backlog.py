@@ -23,10 +23,17 @@ def show_with_backlog(relay: ApiClient, path: str, endpoint: EndpointShown, stre
     show_endpoint(endpoint, streams, _fields(health, streams))
     if keys := health.get("blocked_keys"):
         streams.line("")
-        show_blocked_keys(keys, streams)
+        show_blocked_keys(keys, endpoint["id"], streams)
     if streams.is_live_terminal and (health.get("dead") or health.get("skipped")):
         streams.line(f"\n{describe_missing(health['dead'], health.get('skipped', 0), MAX_BACKLOG_COUNT)}")
         streams.line(_recovery_step(endpoint))
+    elif streams.is_live_terminal and _skips(endpoint):
+        resume = suggest("endpoints", "resume", endpoint["id"])
+        streams.line(f"\nThis endpoint gets no events. Run `{resume}`, which offers any that passed.")
+
+
+def _skips(endpoint: EndpointShown) -> bool:
+    return endpoint["state"] == "disabled" and endpoint["when_disabled"] == "skip"
 
 
 def _fields(health: EndpointHealthShown, streams: Streams) -> dict[str, object]:
@@ -63,8 +70,7 @@ def deletion_prompt(relay: ApiClient, path: str, name: str) -> str:
 def note_effects(relay: ApiClient, path: str, endpoint: EndpointShown, streams: Streams) -> None:
     """Say what an endpoint's new state does to its events. The API's response already had the warnings."""
     backlog = _read_backlog(relay, path)
-    skips = endpoint["state"] == "disabled" and endpoint["when_disabled"] == "skip"
-    action = Resume(backlog) if endpoint["state"] == "active" else Stop(Rules(skips=skips), backlog)
+    action = Resume(backlog) if endpoint["state"] == "active" else Stop(Rules(skips=_skips(endpoint)), backlog)
     for stake in at_stake(action):
         if not stake.is_warning:
             streams.note(stake.text)

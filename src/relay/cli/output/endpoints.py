@@ -240,14 +240,15 @@ def _in_reading_order(values: Mapping[str, object]) -> dict[str, object]:
     return {name: values[name] for name in (*_FIRST_FIELDS, *others, *_LAST_FIELDS) if name in values}
 
 
-def show_blocked_keys(keys: Sequence[BlockedKeyShown], streams: Streams) -> None:
+def show_blocked_keys(keys: Sequence[BlockedKeyShown], endpoint: str, streams: Streams) -> None:
     rows = [
         (key["ordering_key"] or "(all events)", key["receipt_id"], key["reason"], key["since"], key["waiting"])
         for key in keys
     ]
     columns = ("blocked key", "dead letter", "reason", "since", "waiting")
     show(streams, table(columns, rows, shorten=("blocked key",), omit=("since", "reason")))
-    streams.hint("Later events wait until you use `relay events resend RECEIPT_ID` or `relay dlq discard`.")
+    discard = suggest("dlq", "discard", "--endpoint", endpoint)
+    streams.hint(f"Later events wait until you use `relay events resend RECEIPT_ID` or `{discard}`.")
 
 
 def _format_value(value: object) -> object:

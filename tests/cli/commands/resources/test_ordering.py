@@ -23,3 +23,4 @@ def test_blocked_key_is_listed_and_explained(relay, shell):
     assert (blocked["ordering_key"], blocked["receipt_id"], blocked["waiting"]) == ("order-7", first["receipt_id"], 1)
     assert "order-7" in run_on_terminal(shell, "endpoints", "show", "ordered")
     assert first["receipt_id"] in run_on_terminal(shell, "events", "show", second["receipt_id"])
+    assert "relay dlq discard --endpoint ordered" in run_on_terminal(shell, "endpoints", "blocked-keys", "ordered")

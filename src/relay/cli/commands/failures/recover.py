@@ -152,10 +152,11 @@ def _show(recovery: RecoveryShown, streams: Streams) -> None:
     note_maybe_outdated(streams, recovery.get("maybe_outdated"))
     for sentence in describe_left_alone(recovery["left_alone"]):
         streams.note(sentence)
-    streams.note(
-        "These counts cover newly queued deliveries. Relay also sends those that were already waiting. "
-        "To see whether they arrive, run `relay events list --status open`."
-    )
+    if not recovery["dry_run"]:
+        streams.note(
+            "These counts cover newly queued deliveries. Relay also sends those that were already waiting. "
+            "To see whether they arrive, run `relay events list --status open`."
+        )
     if endpoints["left_alone"]:
         streams.note(
             f"Endpoints left alone because a user or their receiver stopped them: {endpoints['left_alone']:,}. "

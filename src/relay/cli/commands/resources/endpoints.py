@@ -120,7 +120,7 @@ def blocked_keys(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     if streams.json:
         streams.document(keys)
     elif keys:
-        show_blocked_keys(keys, streams)
+        show_blocked_keys(keys, endpoint, streams)
     else:
         streams.line("No ordering key is blocked by a dead letter.")
 
