@@ -107,3 +107,20 @@ def test_extended_member_of_a_union_is_used_if_only_it_has_an_example():
     price = {"properties": {"amount": {"type": "integer"}}, "required": ["amount"]}
     legacy = {"properties": {"amount": {"example": 5}, "legacy": {"const": True}}, "required": ["amount", "legacy"]}
     assert example_of({"anyOf": [legacy, price]}).value == {"amount": 5, "legacy": True}
+
+
+def event(type_schema):
+    return {"properties": {"id": {"example": 7}, "type": type_schema}, "required": ["type"]}
+
+
+@pytest.mark.parametrize(
+    "schema",
+    [
+        event({"enum": ["order.made", "order.sent"], "example": "order.made"}),
+        event({"anyOf": [{"const": "order.made"}, {"const": "order.sent"}]}),
+        {"oneOf": [event({"const": "order.made"}), event({"const": "order.sent"})]},
+    ],
+)
+def test_example_from_a_shared_schema_has_its_own_type(schema):
+    assert example_of(schema, "order.sent").value == {"id": 7, "type": "order.sent"}
+    assert example_of(schema, "other").value == {"id": 7, "type": "order.made"}

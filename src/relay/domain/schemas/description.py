@@ -35,11 +35,11 @@ class Payload(NamedTuple):
     must_match: bytes | None = None
 
 
-def describe(example: bytes | None, entry_schemas: bytes | None, enforced: bytes | None) -> Payload:
+def describe(event_type: str, example: bytes | None, entry_schemas: bytes | None, enforced: bytes | None) -> Payload:
     schema = describing_schema(entry_schemas, enforced)
     if example is not None:
         return Payload(schema, decode_exact(example))
-    found = example_of(schema)
+    found = example_of(schema, event_type)
     if not found.is_assembled:
         return Payload(schema, found.value)
     if enforced is not None and payload_schema(entry_schemas) is None:

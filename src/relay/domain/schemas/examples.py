@@ -22,6 +22,7 @@ _MAX_STEPS = 100_000
 _MAX_DEPTH = 32
 _MAX_BYTES = 64 * 1024
 _MAX_EXPONENT = 30
+_NAME_FIELDS = ("type", "event_type")
 _BY_FORMAT = {
     "date-time": "2025-01-01T00:00:00Z",
     "date": "2025-01-01",
@@ -63,8 +64,11 @@ class _Sample(NamedTuple):
     is_guess: bool = False
 
 
-def example_of(schema: object) -> Example:
-    """Return the payload's example. There is none if the schema has no examples, or is too large to assemble one."""
+def example_of(schema: object, event_type: str | None = None) -> Example:
+    """Return the payload's example. There is none if the schema has no examples, or is too large to assemble one.
+
+    Where the schema allows several types' names, an assembled example has `event_type`.
+    """
     reader = Reader(References(schema), _MAX_STEPS)
     if isinstance(schema, dict) and (own := _written(schema)):
         return Example(own[0])
@@ -72,7 +76,7 @@ def example_of(schema: object) -> Example:
         alternatives = reader.read([schema])
         if len(alternatives) == 1 and (own := _whole_examples(alternatives[0])):
             return Example(own[0])
-        sample = _Builder(reader).sample([schema])
+        sample = _Builder(reader, event_type).sample([schema])
     except TooComplex:
         return Example()
     return Example(sample.value, is_assembled=True) if sample and sample.has_example else Example()
@@ -81,8 +85,9 @@ def example_of(schema: object) -> Example:
 class _Builder:
     """The assembly of one example. A method returns None if its value is too large or would contain itself."""
 
-    def __init__(self, reader: Reader) -> None:
+    def __init__(self, reader: Reader, event_type: str | None) -> None:
         self._reader = reader
+        self._event_type = event_type
         self._samples: dict[Alternative, _Sample | None] = {}
         self._enclosing: list[set[int]] = []
 
@@ -90,6 +95,8 @@ class _Builder:
         """Return the first alternative that has an example, or else the first that needs no guess. Null comes last."""
         samples = []
         alternatives = sorted(self._reader.read(schemas), key=lambda each: each.type == "null")
+        if len(alternatives) > 1:
+            alternatives = list(filter(self._names_event_type, alternatives)) or alternatives
         for alternative in alternatives:
             if sample := self._of(alternative):
                 sample = self._of_base(sample, alternative, alternatives) or sample
@@ -97,6 +104,10 @@ class _Builder:
                 if sample.has_example and not sample.is_guess:
                     break
         return min(samples, key=lambda each: (each.is_guess, not each.has_example), default=None)
+
+    def _names_event_type(self, alternative: Alternative) -> bool:
+        lists = [alternative.values, *(self._reader.field_values(alternative, name) for name in _NAME_FIELDS)]
+        return self._event_type is not None and any(self._event_type in each.values() for each in lists if each)
 
     def _of_base(self, sample: _Sample, own: Alternative, alternatives: Sequence[Alternative]) -> _Sample | None:
         """Return the sample of an alternative that `own` extends. A `oneOf` rejects a value that fits them both."""
@@ -129,7 +140,8 @@ class _Builder:
             allowed = list(alternative.values.values())
             fitting = [each for each in written if each in allowed]
             defaults = [each for each in alternative.all("default") if each in allowed]
-            return self._given((fitting or defaults or allowed)[0], has_example=bool(fitting))
+            own = [self._event_type] if self._names_event_type(alternative) else []
+            return self._given((own or fitting or defaults or allowed)[0], has_example=bool(fitting))
         if written:
             return self._given(written[0], has_example=True)
         if alternative.type == "object" or alternative.fields:

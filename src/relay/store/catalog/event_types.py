@@ -69,7 +69,7 @@ class EventType:
 
     def payload(self) -> Payload:
         """Return the schema and its example. This reads the schema, so call it in a thread."""
-        return describe(self.entry.example, self.entry.schemas, self.enforced_schema)
+        return describe(self.type, self.entry.example, self.entry.schemas, self.enforced_schema)
 
 
 class EventTypeStore:

@@ -272,7 +272,7 @@ async def note_missing_examples(ctx: Context, plan: Plan, catalog: Catalog, conf
 
     def read(name: str) -> Payload:
         described = with_payload_schema(None, catalog.entries.get(name, {}).get("payload_schema"))
-        return describe(None, described, catalog.schemas[newest[name]] if name in newest else None)
+        return describe(name, None, described, catalog.schemas[newest[name]] if name in newest else None)
 
     payloads = await asyncio.to_thread(lambda: [read(name) for name in names])
     for name, example in zip(names, await validate_examples(ctx, payloads), strict=True):
