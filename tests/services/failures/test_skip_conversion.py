@@ -80,6 +80,15 @@ async def test_dismissal_limits_the_offer_only_if_its_events_have_no_dead_letter
     assert ("--missing-since" in str(changed.json().get("warnings"))) is is_offered
 
 
+async def test_dismissal_of_an_earlier_period_keeps_unconverted_events(harness):
+    path, _ = await skip_in_old_form(harness, 2)
+    await harness.send("POST", f"{path}/dismiss", {"until": "2020-01-01T00:00:00Z"})
+
+    await convert(harness)
+
+    assert await skipped(harness, path) == 2
+
+
 async def test_failing_conversion_holds_up_no_other(harness):
     path, _ = await skip_in_old_form(harness, 2)
     await harness.sql(

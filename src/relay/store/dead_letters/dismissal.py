@@ -48,7 +48,7 @@ class Dismissal:
         """Return how many events were discarded now, and whether jobs discard more. Can raise `TooManyJobs`."""
         connection, endpoint, name = requeuer.connection, self.endpoint, self.endpoint.config.name
         await lock_tenant_jobs(on(connection), endpoint.tenant)
-        await on(connection).execute("dismiss_unconverted", endpoint.id)
+        await on(connection).execute("dismiss_unconverted", endpoint.id, self.until)
         batches, unfinished = await self.select(connection)
         for reason in unfinished:
             filters = DeadLetterFilter(consumer=name, endpoint=endpoint.id, reason=reason, until=self.until)
