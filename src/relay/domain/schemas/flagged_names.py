@@ -1,6 +1,7 @@
 """Keep the names of event types that have feature flags out of other types' descriptions.
 
 Generated schemas often share one `enum` of all event types, which would show a flagged type's name to every customer.
+A shared union of all payloads would also show its fields.
 """
 
 from __future__ import annotations
@@ -12,9 +13,16 @@ from typing import Any
 
 import msgspec
 
+from relay.domain.schemas.alternatives import Reader, TooComplex
+from relay.domain.schemas.bundling import extract
+from relay.domain.schemas.references import References
 from relay.domain.schemas.subschemas import map_subschemas
 
 _WORD = re.compile(r"[\w.-]+")
+_COMPOUND = re.compile(r"[._-]|[a-z][A-Z]")
+
+_Tags = dict[str | None, set[str]]
+"""The texts that each field of a union's member can have. None stands for the member's own value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,10 +33,57 @@ class FlaggedNames:
     own_flags: Sequence[str]
 
     def remove_from(self, schema: object, removed: set[str]) -> Any:  # noqa: ANN401 - any JSON value
-        """Return a copy of a schema whose lists of event types lack the hidden ones. Add those to `removed`."""
+        """Return a copy of a schema whose lists and unions of types lack the hidden ones. Add those to `removed`."""
+        whole = extract(References(schema), schema).schema  # No reference now depends on a member's position.
+        dropped: set[str] = set()
+        narrowed = self._without_members(whole, Reader(References(whole)), dropped)
+        if dropped:
+            schema = extract(References(narrowed), narrowed).schema  # This leaves out the unused definitions.
+            removed.update(dropped)
+        return self._without_names(schema, removed)
+
+    def _without_members(self, schema: object, reader: Reader, dropped: set[str]) -> object:
         if not isinstance(schema, dict):
             return schema
-        copied = map_subschemas(schema, lambda _, subschema: self.remove_from(subschema, removed))
+        narrowed = dict(schema)
+        for keyword in ("anyOf", "oneOf"):
+            if isinstance(schema.get(keyword), list):
+                hidden = self._hidden_members(schema, schema[keyword], reader)
+                narrowed[keyword] = [member for index, member in enumerate(schema[keyword]) if index not in hidden]
+                dropped.update(*hidden.values())
+        return map_subschemas(narrowed, lambda _, subschema: self._without_members(subschema, reader, dropped))
+
+    def _hidden_members(self, union: dict[str, Any], members: list[object], reader: Reader) -> dict[int, set[str]]:
+        """Return the types of each member that describes only hidden types, by its position."""
+        try:
+            tags = {index: _tags(union, member, reader) for index, member in enumerate(members)}
+        except TooComplex:
+            return {}  # The names stay, so they are reported.
+        described = {index: each for index, each in tags.items() if each is not None}
+        type_fields = {field for each in described.values() for field in each if self._has_visible(each[field])}
+        hidden: dict[int, set[str]] = {}
+        for index, fields in described.items():
+            field = self._type_field(union, fields)
+            names = fields.get(field, set())
+            # A name without a dot may be an ordinary value, unless other members have types in its place.
+            are_types = field in type_fields or all("." in name for name in names)
+            if names and are_types and all(map(self._is_hidden, names)):
+                hidden[index] = names
+        return hidden if len(hidden) < len(described) else {}
+
+    def _type_field(self, union: dict[str, Any], fields: _Tags) -> str | None:
+        """Return the field that has a member's own type. Its other fields can name related types."""
+        usual = (union.get("discriminator", {}).get("propertyName"), "type", "event_type")
+        naming = [field for field, names in fields.items() if names & self.flags_by_type.keys()]
+        return min(naming, key=lambda field: (field not in usual, len(fields[field])), default=None)
+
+    def _has_visible(self, names: set[str]) -> bool:
+        return any(name in self.flags_by_type and not self._is_hidden(name) for name in names)
+
+    def _without_names(self, schema: object, removed: set[str]) -> object:
+        if not isinstance(schema, dict):
+            return schema
+        copied = map_subschemas(schema, lambda _, subschema: self._without_names(subschema, removed))
         if isinstance(schema.get("enum"), list) and (shortened := self._shortened_lists(schema)):
             copied |= shortened
             removed.update(name for name in schema["enum"] if isinstance(name, str) and self._is_hidden(name))
@@ -56,14 +111,16 @@ class FlaggedNames:
                 shortened[keyword] = [values[index] for index in kept]
             elif isinstance(values, dict) and keyword.startswith("x-enum"):
                 shortened[keyword] = {name: each for name, each in values.items() if not self._is_hidden(name)}
+            elif keyword == "x-ms-enum" and isinstance(values, dict) and isinstance(values.get("values"), list):
+                visible = [each for each in values["values"] if not self._is_hidden(_ms_enum_value(each))]
+                shortened[keyword] = values | {"values": visible}
         return shortened
 
     def mentioned_in(self, value: object) -> list[str]:
-        """Return the hidden types that a JSON value names. A name without a dot may be an ordinary word."""
+        """Return the hidden types that a JSON value names. A name of one word, such as `deleted`, may be prose."""
         text = msgspec.json.encode(value).decode().replace("\\n", " ")  # An escaped newline would join the next word.
         words = {word.strip(".") for word in _WORD.findall(text)}
-        dotted = [word for word in words if "." in word]
-        return sorted(filter(self._is_hidden, dotted))
+        return sorted(word for word in words if self._is_hidden(word) and _COMPOUND.search(word))
 
     def _is_hidden(self, name: str) -> bool:
         flags = self.flags_by_type.get(name)
@@ -71,3 +128,25 @@ class FlaggedNames:
             return False
         # Any one flag reveals a type, so each of the described type's flags must also reveal this one.
         return not (self.own_flags and set(self.own_flags) <= set(flags))
+
+
+def _tags(union: dict[str, Any], member: object, reader: Reader) -> _Tags | None:
+    """Return the texts that a union's member lists. Return None if it allows only null."""
+    alternatives = [each for each in reader.read([member]) if each.type != "null"]
+    if not alternatives:
+        return None
+    lists = {name: [reader.field_values(each, name) for each in alternatives] for name in alternatives[0].fields}
+    tags: _Tags = {}
+    for field, listed in [(None, [each.values for each in alternatives]), *lists.items()]:
+        texts = {value for values in listed for value in (values or {}).values() if isinstance(value, str)}
+        if texts and all(listed):
+            tags[field] = texts
+    discriminator = union.get("discriminator", {})
+    reference = member.get("$ref") if isinstance(member, dict) else None
+    if mapped := {tag for tag, target in discriminator.get("mapping", {}).items() if target == reference}:
+        tags[str(discriminator.get("propertyName"))] = mapped
+    return tags
+
+
+def _ms_enum_value(entry: object) -> str:
+    return str(entry.get("value") if isinstance(entry, dict) else entry)

@@ -207,6 +207,22 @@ def test_shared_list_of_types_does_not_reveal_a_flagged_name(shell):
     assert "risk.scored" in warning
 
 
+def test_union_of_all_events_does_not_reveal_a_hidden_payload(shell):
+    paid, risk = {"$ref": "#/components/schemas/Paid"}, {"$ref": "#/components/schemas/Risk"}
+    schemas = {
+        "Paid": {"properties": {"type": {"const": "invoice.paid"}}},
+        "Risk": {"properties": {"type": {"const": "risk_scored"}, "margin": {}}},
+    }
+    webhooks = {"invoice.paid": webhook({"oneOf": [paid, risk]}), "Risk": webhook(risk, **{"x-internal": True})}
+    document = {"openapi": "3.1.0", "webhooks": webhooks, "components": {"schemas": schemas}}
+    assert apply(shell, document)["warnings"] == []
+    exported = shell.run_json("event-types", "export")
+    assert "risk" not in json.dumps(exported).lower()
+    assert "margin" not in json.dumps(exported)
+    assert "margin" in json.dumps(shell.run_json("event-types", "show", "risk_scored"))
+    assert [apply(shell, each)["changes"] for each in (document, exported)] == [[], []]
+
+
 def test_internal_webhook_is_hidden_and_notes_fail_no_gate(shell):
     document = sharing_a_list(**{"x-internal": True})
     fields = {"id": {"example": 1}, "ref": {"type": "string", "pattern": "^in_"}, "margin": {"x-internal": True}}

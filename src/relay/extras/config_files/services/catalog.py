@@ -148,7 +148,8 @@ async def _hide_flagged_names(plan: Plan, name: str, entry: EventTypeGiven, name
         schema = await asyncio.to_thread(names.remove_from, entry.payload_schema, removed)
         entry = entry.model_copy(update={"payload_schema": schema})
         if removed:
-            plan.notes.append(f"{name}: these hidden types were removed from an `enum`: {', '.join(sorted(removed))}.")
+            listing = ", ".join(sorted(removed))
+            plan.notes.append(f"{name}: these hidden types were removed from a union or an `enum`: {listing}.")
     shown = [entry.description, entry.example, entry.payload_schema]
     if mentioned := await asyncio.to_thread(names.mentioned_in, shown):
         plan.warnings.append(f"{name} shows customers these flagged types' names: {', '.join(mentioned)}. Remove them.")
