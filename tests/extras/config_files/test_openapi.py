@@ -5,6 +5,7 @@ import json
 import msgspec
 import pytest
 
+from relay.domain.files.text import InvalidFile
 from relay.extras.config_files.parsing.openapi import read_webhooks
 from relay.extras.config_files.parsing.yaml_text import load
 from relay.extras.config_files.size import MAX_CONFIG_BYTES
@@ -38,7 +39,7 @@ def test_unreadable_entry_of_a_live_type_is_still_listed():
     assert read_webhooks(document, {"b": []})[0].value["event_types"]["b"] == {}
 
 
-@pytest.mark.parametrize("catalog", [{}, {"b": []}])
+@pytest.mark.parametrize("catalog", [{}, {"b.c": []}])
 @pytest.mark.parametrize(
     ("item", "flags"),
     [
@@ -49,9 +50,9 @@ def test_unreadable_entry_of_a_live_type_is_still_listed():
     ],
 )
 def test_unreadable_entry_of_a_hidden_type_is_still_hidden(item, flags, catalog):
-    document = load(json.dumps({"webhooks": {"a": webhook(), "b": item}}).encode())
+    document = load(json.dumps({"webhooks": {"a": webhook(), "b.c": item}}).encode())
     section, _ = read_webhooks(document, catalog)
-    assert section.value["event_types"]["b"] == {"feature_flags": flags}
+    assert section.value["event_types"]["b.c"] == {"feature_flags": flags}
 
 
 @pytest.mark.parametrize("field", ["type", "event_type"])
@@ -109,8 +110,8 @@ def test_unusable_part_is_left_out_with_a_note(given):
 
 
 def test_flagged_type_is_never_imported_without_its_flags():
-    entries, _ = read({"a": webhook({"x-svix-feature-flag": "beta"}), "b": webhook({"x-svix-feature-flags": [{}]})})
-    assert {name: entry["feature_flags"] for name, entry in entries.items()} == {"a": ["beta"], "b": ["internal"]}
+    entries, _ = read({"a": webhook({"x-svix-feature-flag": "beta"}), "b.c": webhook({"x-svix-feature-flags": [{}]})})
+    assert {name: entry["feature_flags"] for name, entry in entries.items()} == {"a": ["beta"], "b.c": ["internal"]}
 
 
 def test_schemas_that_exceed_one_request_are_left_out_by_name():
@@ -120,3 +121,39 @@ def test_schemas_that_exceed_one_request_are_left_out_by_name():
     left_out = [name for name, entry in entries.items() if "payload_schema" not in entry]
     assert (len(entries), len(left_out)) == (50, 9)
     assert all(name in warning for name in left_out)
+
+
+EXTERNAL = {"$ref": "other.yaml"}
+
+
+def document_of(webhooks):
+    return load(json.dumps({"webhooks": {"a": webhook(), **webhooks}}).encode())
+
+
+@pytest.mark.parametrize("item", [webhook({"requestBody": EXTERNAL}), webhook(schema=EXTERNAL), EXTERNAL])
+def test_prune_is_refused_if_an_unreadable_webhook_may_be_a_live_type(item):
+    with pytest.raises(InvalidFile, match="invoice-paid"):
+        read_webhooks(document_of({"invoice-paid": item}), {"invoice.paid": []}, prune=True)
+
+
+def test_prune_is_allowed_if_every_unreadable_webhook_has_its_types_name():
+    document = document_of({"live": EXTERNAL, "invoice.sent": EXTERNAL, "x-sdk-exclude": True})
+    section, _ = read_webhooks(document, {"live": []}, prune=True)
+    assert list(section.value["event_types"]) == ["a", "live"]
+
+
+def test_reset_is_refused_if_it_would_clear_an_unreadable_live_type():
+    with pytest.raises(InvalidFile, match="live"):
+        read_webhooks(document_of({"live": EXTERNAL}), {"live": []}, reset_omitted=True)
+
+
+def test_label_of_an_unreadable_hidden_webhook_is_noted_and_does_not_become_a_type():
+    section, notes = read_webhooks(document_of({"risk-scored": EXTERNAL | {"x-internal": True}}), {"risk.scored": []})
+    assert list(section.value["event_types"]) == ["a"]
+    assert [note.split()[0] for note in notes] == ["risk-scored", "risk-scored"]
+
+
+def test_unreadable_hidden_webhook_is_flagged_if_another_schema_lists_its_key():
+    listing = webhook(schema={"properties": {"type": {"enum": ["paid", "risk_scored"]}}})
+    entries, _ = read({"paid": listing, "risk_scored": EXTERNAL | {"x-internal": True}})
+    assert entries["risk_scored"] == {"feature_flags": ["internal"]}

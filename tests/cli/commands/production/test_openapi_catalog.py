@@ -223,6 +223,16 @@ def test_union_of_all_events_does_not_reveal_a_hidden_payload(shell):
     assert [apply(shell, each)["changes"] for each in (document, exported)] == [[], []]
 
 
+def test_prune_keeps_the_type_of_a_webhook_that_became_unreadable(shell):
+    document = application()
+    apply(shell, document)
+    document["webhooks"]["invoice-paid"]["post"]["requestBody"] = {"$ref": "bodies.yaml"}
+    done = shell.run("apply", "-", "--prune", stdin=json.dumps(document).encode())
+    assert done.returncode == 1
+    assert b"invoice-paid" in done.stderr
+    assert shell.run_json("event-types", "show", "invoice.paid")["description"] == "An invoice was paid."
+
+
 def test_internal_webhook_is_hidden_and_notes_fail_no_gate(shell):
     document = sharing_a_list(**{"x-internal": True})
     fields = {"id": {"example": 1}, "ref": {"type": "string", "pattern": "^in_"}, "margin": {"x-internal": True}}
