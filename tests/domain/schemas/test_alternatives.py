@@ -90,6 +90,11 @@ def test_named_types(field, types):
     assert named_types({"properties": {"type": field}}, "type") == types
 
 
+def test_mark_in_a_member_of_a_fields_union_is_listed():
+    field = {"anyOf": [{"type": "number", "x-internal": True}, {"type": "null"}]}
+    assert marked_fields({"properties": {"margin": field}}) == ["margin"]
+
+
 def test_only_marked_fields_are_listed():
     fields = {"a": {"x-internal": True}, "b": {"x-internal": False}, "c": True}
     assert marked_fields({"x-internal": True, "items": {"properties": fields}}) == ["a"]

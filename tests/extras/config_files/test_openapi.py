@@ -47,6 +47,8 @@ def test_unreadable_entry_of_a_live_type_is_still_listed():
         (webhook({"x-svix-feature-flags": ["beta"], "requestBody": {"$ref": "other.yaml"}}), ["beta"]),
         (webhook({"x-svix-feature-flags": [2027]}), ["internal"]),
         ({"$ref": "other.yaml", "x-internal": True}, ["internal"]),
+        ({"post": {"$ref": "other.yaml", "x-internal": True}}, ["internal"]),
+        (webhook({"requestBody": {"$ref": "other.yaml", "x-internal": True}}), ["internal"]),
     ],
 )
 def test_unreadable_entry_of_a_hidden_type_is_still_hidden(item, flags, catalog):
@@ -68,6 +70,7 @@ def test_name_that_the_payload_disputes_is_noted(field, values, count):
         (webhook({"x-internal": True}), ["internal"]),
         (webhook() | {"x-hidden": True}, ["internal"]),
         (webhook({"tags": ["Staff"]}), ["internal"]),
+        (webhook({"requestBody": {"x-internal": True}}), ["internal"]),
         (webhook({"x-internal": True, "x-svix-feature-flags": []}), ["internal"]),
         (webhook({"x-internal": True, "x-svix-feature-flags": ["beta"]}), ["beta"]),
         (webhook({"x-internal": False, "tags": ["Public"]}), None),

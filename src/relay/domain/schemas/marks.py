@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.domain.schemas.subschemas import walk_schema
+from relay.domain.schemas.subschemas import children, walk_schema
 
 HIDING_MARKS = ("x-internal", "x-hidden", "x-excluded", "x-scalar-ignore", "x-fern-ignore")
 
@@ -22,5 +22,13 @@ def marked_fields(schema: dict[str, Any]) -> list[str]:
     names = []
     for _, subschema in walk_schema("", schema):
         if isinstance(properties := subschema.get("properties"), dict):
-            names += [name for name, field in properties.items() if hiding_mark(field)]
+            names += [name for name, field in properties.items() if _is_marked(field)]
     return list(dict.fromkeys(names))
+
+
+def _is_marked(field: object) -> bool:
+    """Return whether a field's schema has a mark, itself or in a member such as those of its `anyOf`."""
+    if not isinstance(field, dict):
+        return False
+    members = [child.schema for child in children("", field) if child.in_place]
+    return hiding_mark(field) is not None or any(map(_is_marked, members))
