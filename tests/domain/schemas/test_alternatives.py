@@ -99,3 +99,4 @@ def test_only_marked_fields_are_listed():
     fields = {"a": {"x-internal": True}, "b": {"x-internal": False}, "c": True}
     assert marked_fields({"x-internal": True, "items": {"properties": fields}}) == ["a"]
     assert hiding_mark({"x-hidden": True}) == "x-hidden"
+    assert hiding_mark(True) is None

@@ -160,3 +160,17 @@ def test_unreadable_hidden_webhook_is_flagged_if_another_schema_lists_its_key():
     listing = webhook(schema={"properties": {"type": {"enum": ["paid", "risk_scored"]}}})
     entries, _ = read({"paid": listing, "risk_scored": EXTERNAL | {"x-internal": True}})
     assert entries["risk_scored"] == {"feature_flags": ["internal"]}
+
+
+PAID = webhook(schema={"properties": {"type": {"const": "invoice.paid"}}})
+
+
+def test_second_webhook_with_a_live_types_constant_does_not_rename_it():
+    with pytest.raises(InvalidFile, match="InvoicePaid, InvoicePaidV2"):
+        read_webhooks(document_of({"InvoicePaid": PAID, "InvoicePaidV2": PAID}), {"invoice.paid": []})
+
+
+def test_key_settles_which_webhook_describes_a_live_type():
+    section, (note,) = read_webhooks(document_of({"invoice.paid": PAID, "InvoicePaidV2": PAID}), {"invoice.paid": []})
+    assert list(section.value["event_types"]) == ["a", "invoice.paid", "InvoicePaidV2"]
+    assert note.startswith("InvoicePaidV2 is imported as a new type")
