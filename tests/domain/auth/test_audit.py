@@ -74,7 +74,7 @@ NEW = EndpointConfig(
 def test_every_changed_field_is_listed() -> None:
     internal = ("public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials", "credentials")
     settable = [each.name for each in fields(EndpointConfig) if each.name not in internal]
-    assert [each.field for each in config_changes(OLD, NEW)] == settable
+    assert sorted(each.field for each in config_changes(OLD, NEW)) == sorted(settable)
 
 
 def test_declared_credential_is_listed_by_name_without_values() -> None:

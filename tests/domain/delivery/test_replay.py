@@ -11,9 +11,9 @@ SPEC = ReplaySpec(ReplayMode.ALL, ids.EPOCH, ids.EPOCH)
 
 def test_modes():
     assert {mode: {each for each in DeliveryHistory if mode.sends(each)} for mode in ReplayMode} == {
-        "missing": {"missing"},
-        "failed": {"failed"},
-        "all": {"missing", "failed", "delivered"},
+        "missing": {"missing", "skipped"},
+        "failed": {"failed", "skipped"},
+        "all": {"missing", "skipped", "failed", "delivered"},
     }
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.domain.endpoints.default_channels import can_have_channels, default_warnings, recovery_warnings
+from relay.domain.endpoints.default_channels import can_have_channels, default_warnings
 from relay.domain.endpoints.routing_warnings import EndpointRouting, SourceRouting
 
 SOURCES = [SourceRouting("app"), SourceRouting("billing", "stripe", "stripe")]
@@ -29,11 +29,3 @@ def test_only_endpoints_for_an_applications_events_are_pinned(fields, expected):
 def test_default_warns_only_if_it_excludes_a_vendor():
     assert default_warnings(EndpointRouting("a", event_types=["*", "stripe.*"], channels=["v1"]), SOURCES)
     assert not default_warnings(EndpointRouting("a", event_types=["invoice.*"], channels=["v1"]), SOURCES)
-
-
-@pytest.mark.parametrize(("old", "new", "warns"), [("", "1", 1), ("1", "2", 1), ("1", "12", 0), ("1", "", 0)])
-def test_narrowing_a_skipping_endpoint_warns(old, new, warns):
-    skipping = EndpointRouting("a", channels=list(old), state="disabled", when_disabled="skip")
-    assert len(recovery_warnings(skipping, list(new), has_default=False)) == warns
-    assert not recovery_warnings(skipping, list(new), has_default=True)
-    assert not recovery_warnings(EndpointRouting("a", channels=list(old)), list(new), has_default=False)

@@ -121,7 +121,7 @@ _Config = EndpointConfig | SourceConfig | TenantConfig
 
 
 def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
-    for field in sorted(fields(old), key=lambda each: each.kw_only):  # The URL precedes the inherited options.
+    for field in sorted(fields(old), key=lambda each: bool(each.kw_only)):  # The inherited options come last.
         before, after = getattr(old, field.name), getattr(new, field.name)
         if _comparable(before) != _comparable(after) and field.name not in _INTERNAL_FIELDS:
             hidden = field.name in _SENSITIVE_FIELDS
