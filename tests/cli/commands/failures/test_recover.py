@@ -31,15 +31,13 @@ def test_summary_names_the_next_commands(relay, shell):
 
 
 def test_terminal_shows_the_count_and_asks_if_there_is_no_period(relay, shell):
-    url = f"{relay.started['receiver']}/ok"
-    shell.run_json("endpoints", "create", url, "--name", "asked", "--type", "asked", "--when-disabled", "skip")
-    shell.run_json("endpoints", "disable", "asked")
-    receipts = [shell.run_json("send", "asked")["receipt_id"] for _ in range(3)]
-    shell.run_json("endpoints", "resume", "asked")
+    receiver = relay.started["receiver"]
+    shell.run_json("endpoints", "create", f"{receiver}/status/400", "--name", "asked", "--type", "asked")
+    for _ in range(3):
+        shell.run("events", "show", shell.run_json("send", "asked")["receipt_id"], "--watch")
+    shell.run_json("endpoints", "update", "asked", "--url", f"{receiver}/ok")
 
-    for typed, deliveries in ((b"n\n", 0), (b"y\n", 1)):
+    for typed, still_missing in ((b"n\n", 3), (b"y\n", 0)):
         question = run_on_terminal(shell, "recover", "--endpoint", "asked", typed=typed).partition("[y/N]")[0]
         assert "3." in question.split()
-        for receipt in receipts:
-            shown = shell.run_json("events", "show", receipt)["deliveries"]
-            assert sum(each["consumer"] == "asked" for each in shown) == deliveries
+        assert len(shell.run_json("dlq", "list", "--endpoint", "asked")) == still_missing
