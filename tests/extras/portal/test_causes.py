@@ -371,7 +371,7 @@ CASES = {
     "discarded": Case(["http_400", "exhausted", "discarded"], "resend", {}, status(400), discarded),
     "discarded after 410": Case(["http_410", "permanent_failure", "discarded"], "enable", {}, status(410), discarded),
     "erased": Case(["erased"], options=DELAYED, produce=after("scheduled", "DELETE", "/v1/receipts/{receipt}/payload")),
-    "skipped then erased": Case(["matches_now"], options=SKIP, produce=skipped_then_erased),
+    "skipped then erased": Case(["disabled"], options=SKIP, produce=skipped_then_erased),
     "retry": Case(["http_503", "retry"], "resend", RETRIES, status(503)),
     "breaker": Case(["breaker"], "resend", RETRIES | {"breaker_holds": "all"}, status(500), behind_open_breaker),
     "rate limit": Case(
