@@ -1,8 +1,11 @@
 -- An event that skips an endpoint is a dead letter. The next migrations convert those that were skipped until now.
 -- functions: is_disabled_by_relay, is_turned_off, active_patterns, record_disabled_period
 -- functions: skips, is_missing, is_skipped, closing_outcome, session_schema, apply_older_dismissal
+-- functions: passes_upgrade_fence, raise_upgrade_fence, require_release
 
 select lock_alone(array['endpoints'::regclass, 'disabled_periods'::regclass]);
+
+select require_release('0.12.0', 'this migration');
 
 drop trigger endpoints_skipped_subscriptions on endpoints;
 drop trigger endpoints_copied_subscriptions on endpoints;

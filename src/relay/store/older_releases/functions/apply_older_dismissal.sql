@@ -1,6 +1,7 @@
 -- Trigger: complete a dismissal by 0.12.0, which only updates each of the endpoint's periods. Remove in 0.14.0.
 --
 -- It also covers the events that passed an endpoint that was turned off. It leaves the backlog that a disabling ended.
+-- Idioms (docs/internals/sql.md): batch lookup, hidden filter.
 create or replace function apply_older_dismissal() returns trigger language plpgsql as $$
 declare
     skipped uuid[];
