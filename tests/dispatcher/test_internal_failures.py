@@ -175,7 +175,7 @@ async def test_delivery_can_be_redriven_after_its_partition_is_attached_again(ha
     async with harness.dispatching():
         await harness.until(lambda: total(harness, DeadLettered))
         await harness.execute(f"alter table journal attach partition {table} {bounds}")
-        await redrive(harness, lambda work: work.bulk.redrive(DeadLetterFilter()))
+        await redrive(harness, lambda work: work.bulk.redrive(DeadLetterFilter(reason=DeadReason.EVENT_MISSING)))
         await harness.until(lambda: total(harness, ReceiptsClosed))
     assert len(receiver.received()) == 1
 

@@ -110,7 +110,7 @@ async def test_backlog_of_a_skipping_endpoint_can_be_redriven_in_order(harness):
     await harness.send("POST", f"{path}/resume")
     await post(harness, "c")
     assert await drain(harness) == ["c"]
-    await harness.send("POST", "/v1/dead-letters/redrive", {})
+    await harness.send("POST", "/v1/dead-letters/redrive", {"reason": "endpoint_disabled"})
     assert await drain(harness) == ["a", "b"]
 
 

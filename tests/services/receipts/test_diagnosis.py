@@ -145,15 +145,15 @@ async def test_advice_for_a_dead_letter_follows_its_endpoint(harness, case):
         receipt = await case.expect("endpoint_disabled", f'"{ERROR}"')
         return [each.strip("`") for each in next_commands(receipt)]
 
-    event = await case.start(when_disabled="skip")
-    redrive = f"relay events resend {event['receipt_id']} --endpoint ledger"
+    await case.start(when_disabled="skip")
+    recover = f"relay recover --endpoint {case.endpoint['id']}"
     await case.fail()
     await case.act("disable")
     assert await commands() == []
     await sweep(harness)
-    assert await commands() == ["relay endpoints resume ledger", redrive]
+    assert await commands() == ["relay endpoints resume ledger", recover]
     await case.act("resume")
-    assert await commands() == [redrive]
+    assert await commands() == [recover]
     await case.act("remove")
     assert await commands() == ["relay dlq discard --endpoint ledger --reason endpoint_disabled"]
 

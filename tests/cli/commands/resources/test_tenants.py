@@ -48,7 +48,7 @@ def test_tenant_option_overrides_the_variable() -> None:
         shell = Shell(RELAY_URL=api.url, RELAY_TENANT="ada")
         shell.run_json("keys", "list")
         shell.run_json("keys", "list", "--tenant", "bob")
-        shell.run_json("--tenant", "cyd", "dlq", "list")
+        shell.run_json("--tenant", "cyd", "dlq", "list", "--reason", "exhausted")
         shell.run_json("endpoints", "list", "--tenant", "*")
         assert shell.run("endpoints", "create", "https://example.com/", "--tenant", "*").returncode == 2
         for tenant in ("", "a b"):
