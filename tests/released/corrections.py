@@ -47,6 +47,13 @@ def _without_erasure_wait(action):
     return action | {"request": action["request"] | {"body": '{"subject": "grace", "now": true}'}}
 
 
+def _without_new_secret(action):
+    """Since 0.13.0, a new secret retries the kept requests, which would leave none for the recorded retry."""
+    if action["name"] != "correct id_from":
+        return action
+    return action | {"request": action["request"] | {"body": '{"id_from": "body:id"}'}}
+
+
 def _without_unconverted_skips(release, action):
     """An event that 0.12.0 skipped counts only once a dispatcher has given it a dead letter."""
     if release != "0.12.0" or not action["name"].startswith("missing events of "):
@@ -57,7 +64,7 @@ def _without_unconverted_skips(release, action):
 def corrected_actions(release, actions):
     """Give the source `redelivered` a handler first. Since 0.12.0, a source without one is a problem."""
     actions = [_without_erasure_wait(each) for each in actions if each["name"] not in ACTIONS_ON_KEPT_DUPLICATES]
-    actions = [_without_unconverted_skips(release, each) for each in actions]
+    actions = [_without_unconverted_skips(release, _without_new_secret(each)) for each in actions]
     replacement = next((each for each in actions if each["name"] == "replace a handler"), None)
     if replacement is None or parse_version(release) >= parse_version("0.12.0"):
         return actions
