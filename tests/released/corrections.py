@@ -47,11 +47,12 @@ def _without_erasure_wait(action):
     return action | {"request": action["request"] | {"body": '{"subject": "grace", "now": true}'}}
 
 
-def _without_new_secret(action):
-    """Since 0.13.0, a new secret retries the kept requests, which would leave none for the recorded retry."""
-    if action["name"] != "correct id_from":
+def _without_own_retry(action):
+    """Since 0.13.0, the new secret in the step before retries the kept duplicate. Check that it became an event."""
+    if action["name"] != "retry a duplicate":
         return action
-    return action | {"request": action["request"] | {"body": '{"id_from": "body:id"}'}}
+    request = action["request"] | {"method": "GET", "path": "/v1/receipts?limit=1"}
+    return action | {"request": request, "response": {"status": 200, "json": {"data": [{"event_id": "2"}]}}}
 
 
 def _without_unconverted_skips(release, action):
@@ -64,7 +65,7 @@ def _without_unconverted_skips(release, action):
 def corrected_actions(release, actions):
     """Give the source `redelivered` a handler first. Since 0.12.0, a source without one is a problem."""
     actions = [_without_erasure_wait(each) for each in actions if each["name"] not in ACTIONS_ON_KEPT_DUPLICATES]
-    actions = [_without_unconverted_skips(release, _without_new_secret(each)) for each in actions]
+    actions = [_without_unconverted_skips(release, _without_own_retry(each)) for each in actions]
     replacement = next((each for each in actions if each["name"] == "replace a handler"), None)
     if replacement is None or parse_version(release) >= parse_version("0.12.0"):
         return actions
