@@ -168,7 +168,7 @@ async def test_key_reveals_and_changes_nothing_outside_its_scope(harness, organi
             assert reply.status in ((400, 403, 404, 422) if must_be_rejected else range(200, 500)), (name, path, reply)
             if name in ("cancel_receipts", "uncancel_receipts") and reply.status == 200:  # These repeat unknown IDs.
                 unknown = {"dry_run": False, "count": 0, "not_found": body["receipt_ids"], "deliveries": []}
-                assert reply.json() == unknown, (name, path)
+                assert reply.json() == unknown | {"left_out": 0}, (name, path)
                 continue
             assert [each for each in hidden if each in reply.body.decode()] == [], (name, path)
     assert await victim.rows() == before
