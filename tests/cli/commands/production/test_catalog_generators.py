@@ -85,7 +85,7 @@ class Order(Strict):
 
 
 def run(directory, *command, stdin=None):
-    environment = os.environ | {"PYTHONPATH": str(downloaded("catalog") / "python")}
+    environment = os.environ | {"PYTHONPATH": str(downloaded("catalog") / "python"), "NODE_DISABLE_COMPILE_CACHE": "1"}
     done = subprocess.run(
         command, cwd=directory, env=environment, input=stdin, capture_output=True, text=True, timeout=300, check=False
     )
