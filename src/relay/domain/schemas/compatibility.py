@@ -35,7 +35,7 @@ class _Change(NamedTuple):
 
 
 class _Choice(NamedTuple):
-    """A value's old and new alternatives. `tag` is the field that told its old objects apart, if any."""
+    """A value's old and new alternatives. `tag` is the field that distinguished its old objects, if any."""
 
     olds: list[Alternative]
     news: list[Alternative]

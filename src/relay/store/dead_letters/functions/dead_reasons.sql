@@ -12,7 +12,7 @@ create or replace function stored_reason(p_shown text) returns dead_reason langu
 $$;
 
 -- Return the stored reasons that a filter by `p_shown` selects. No filter selects all but `endpoint_disabled`, because
--- one disabled endpoint's skipped events would bury every failure.
+-- one disabled endpoint's skipped events would hide every failure.
 create or replace function listed_reasons(p_shown text) returns setof dead_reason language sql stable as $$
     select r from unnest(enum_range(null::dead_reason)) r
     where case when p_shown is null then r <> 'endpoint_disabled' else r = stored_reason(p_shown) end

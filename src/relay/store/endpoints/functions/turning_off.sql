@@ -30,7 +30,7 @@ begin
     update endpoints e
     set status_cause = case when p.disabled_at + p_days * interval '1 day' <= upgraded_at('0.13.0') then 'upgrade'
                             else 'abandoned' end,
-        status_reason = concat_ws('; ', e.status_reason, 'nobody resumed it, so it was turned off'),
+        status_reason = concat_ws('; ', e.status_reason, 'it was not resumed, so Relay turned it off'),
         revision = e.revision + 1, updated_at = now()
     from disabled_periods p
     where e.id = any (abandoned) and p.endpoint_id = e.id and p.enabled_at is null;
