@@ -8,6 +8,7 @@ from relay.store.jobs.steps import StepFailed
 from relay.store.upgrade.skips import SkipConversionSteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import disable
+from tests.services.resending import recoveries, replays
 
 OLD_FORM = """
 with skipped as (
@@ -55,6 +56,36 @@ async def test_each_event_gets_one_dead_letter_that_is_as_old_as_the_event(harne
     assert await harness.count("deliveries d join journal j using (receipt_id) where d.dead_at = j.committed_at") == 4
     assert await harness.count("receipts where outcome is null and expected = 1") == 5
     assert await harness.count("skip_conversions") == 0
+
+
+async def test_dry_run_of_a_recovery_waits_for_the_conversion(harness):
+    await skip_in_old_form(harness, 2)
+    (endpoint,) = await harness.pages(ENDPOINTS)
+    path = await recoveries.start(harness, endpoint=endpoint["id"], dry_run=True)
+    for _ in range(10):
+        await recoveries.step(harness)
+    assert (await harness.get(path)).json()["status"] == "running"
+
+    await convert(harness)
+
+    counted = await recoveries.finish(harness, path)
+    sent = await recoveries.recover(harness, endpoint=endpoint["id"])
+    assert counted["count"] == sent["count"] == 3
+
+
+@pytest.mark.parametrize("dry_run", [True, False])
+async def test_resend_of_failures_waits_for_the_conversion(harness, dry_run):
+    endpoint_path, _ = await skip_in_old_form(harness, 2)
+    endpoint = (await harness.send("POST", f"{endpoint_path}/resume")).json()
+    path = await replays.start(harness, endpoint, "failed", dry_run=dry_run)
+    for _ in range(3):
+        await replays.steps(harness).take_step()
+
+    await convert(harness)
+    await harness.sql("update replays set next_step_at = now()")
+    await replays.finish(harness)
+
+    assert (await harness.get(path)).json()["count"] == 3
 
 
 async def test_dismissal_by_the_previous_release_ends_the_conversion(harness):
