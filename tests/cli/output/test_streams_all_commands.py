@@ -18,6 +18,7 @@ from typing import Any
 import pytest
 
 from relay.api_client.recognition import PROBE_PATH
+from relay.services.dead_letters.models import DeadLettersCounted
 from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.cli.output.test_streams import ASCII, UNUSUAL_TEXT
@@ -107,6 +108,7 @@ ENDPOINT = {
     "previous_secret_expires_at": None,
 }
 BACKLOG = dict.fromkeys(("pending", "scheduled", "in_flight", "dead", "skipped"), 1)
+COUNTED = DeadLettersCounted(dry_run=False, count=2, more=False, next_cursor=None, as_of=AT).model_dump(mode="json")
 LETTER = {
     "receipt_id": RECEIPT_ID,
     "delivery_id": DELIVERY_ID,
@@ -297,8 +299,8 @@ RESPONSES = {
     f"POST /v1/deliveries/{DELIVERY_ID}/send-now": DELIVERY,
     f"POST /v1/deliveries/{DELIVERY_ID}/redrive": {**DELIVERY, "generation": 1},
     "GET /v1/dead-letters": {"data": [LETTER], "next_cursor": None},
-    "POST /v1/dead-letters/redrive": {"dry_run": False, "count": 2, "more": False},
-    "POST /v1/dead-letters/discard": {"dry_run": False, "count": 2, "more": False},
+    "POST /v1/dead-letters/redrive": COUNTED,
+    "POST /v1/dead-letters/discard": COUNTED,
 }
 
 READ_COMMANDS = [

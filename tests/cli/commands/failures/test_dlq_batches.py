@@ -9,45 +9,49 @@ import pytest
 
 from relay.api_client import NoResponse, Unreachable, connect
 from relay.cli.api import idempotency
+from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWanted
 from relay.settings import read
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import DROP_RESPONSE, Call, ScriptedResponse, scripted, without_tenants
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.messages import numbers
 
+AS_OF = "2026-01-31T09:05:00.124Z"
+
+
+def counted(call: Call, count: int, *, more: bool = False, **fields: Any) -> ScriptedResponse:
+    """Build the response to a bulk call from the API's own model."""
+    fields = {"dry_run": "dry_run" in call.body, "next_cursor": None, "as_of": AS_OF} | fields
+    return 202, DeadLettersCounted(count=count, more=more, **fields).model_dump(mode="json")
+
 
 class FakeDeadLetterApi:
-    """A dead-letter API with `count` entries. In each batch, `failing_again` entries fail again immediately."""
+    """A dead-letter API with `count` entries. In each batch, `failing_again` entries fail again, after `AS_OF`."""
 
     def __init__(self, count: int, *, failing_again: int = 0) -> None:
         self.count = count
         self.failing_again = failing_again
         self.new = 0
-        self.stored_responses: dict[str, Any] = {}
+        self.stored_responses: dict[str, ScriptedResponse] = {}
         self.batches_to_drop: list[int] = []
         self.errors: list[ScriptedResponse] = []
 
     def __call__(self, call: Call) -> ScriptedResponse:
-        if call.method == "GET":
-            return 200, {"data": [{"receipt_id": "rcp_1", "dead_at": "2026-01-31T09:05:00.123Z"}], "next_cursor": "x"}
-        limit = call.body["limit"]
-        if call.body.get("dry_run"):
-            count = self.new if call.body.get("since") == "2026-01-31T09:05:00.124000+00:00" else self.count
-            return 202, {"dry_run": True, "count": min(count, limit), "more": count > limit}
+        wanted = DeadLettersWanted.model_validate(call.body)
+        matching = self.count - self.new if call.body.get("until") == AS_OF else self.count
+        taken = min(matching, wanted.limit)
+        response = counted(call, taken, more=matching > taken)
+        if wanted.dry_run:
+            return response
         assert call.key is not None
         if call.key in self.stored_responses:
-            return 202, self.stored_responses[call.key]
+            return self.stored_responses[call.key]
         if self.errors:
             return self.errors.pop(0)
-        taken = min(self.count, limit)
         self.count += min(taken, self.failing_again) - taken
         self.new += min(taken, self.failing_again)
-        self.stored_responses[call.key] = {"dry_run": False, "count": taken, "more": self.count > 0}
-        return (
-            DROP_RESPONSE
-            if len(self.stored_responses) in self.batches_to_drop
-            else (202, self.stored_responses[call.key])
-        )
+        self.stored_responses[call.key] = response
+        return DROP_RESPONSE if len(self.stored_responses) in self.batches_to_drop else response
 
 
 def write_calls(calls: list[Call]) -> list[Call]:
@@ -68,9 +72,7 @@ def test_each_batch_has_its_own_idempotency_key(offline: Shell) -> None:
 
 
 def test_dead_letters_that_are_held_back_are_reported(offline: Shell) -> None:
-    with scripted(
-        without_tenants(lambda _: (202, {"dry_run": True, "count": 0, "more": False, "maybe_outdated": 3}))
-    ) as api:
+    with scripted(without_tenants(lambda call: counted(call, 0, maybe_outdated=3))) as api:
         offline.environment["RELAY_URL"] = api.url
         assert offline.run_json("events", "resend", "--state", "dead") == {
             "dry_run": False,
@@ -100,12 +102,12 @@ def test_letters_that_fail_again_are_not_redriven_twice(offline: Shell) -> None:
 def test_dry_run_count_is_capped_and_reports_more(offline: Shell) -> None:
     with scripted(without_tenants(FakeDeadLetterApi(10_300))) as api:
         offline.environment["RELAY_URL"] = api.url
-        counted = [
+        counts = [
             offline.run_json("events", "resend", "--state", "dead", "--dry-run", *args)
             for args in ((), ("--limit", "10200"), ("--limit", "10000"), ("--limit", "7"))
         ]
         assert numbers(run_on_terminal(offline, "dlq", "discard", "--dry-run")) == [10_000]
-    assert [(each["count"], each["more"]) for each in counted] == [
+    assert [(each["count"], each["more"]) for each in counts] == [
         (10_000, True),
         (10_000, True),
         (10_000, False),
@@ -114,19 +116,44 @@ def test_dry_run_count_is_capped_and_reports_more(offline: Shell) -> None:
     assert len([call for call in api.calls if call.method == "POST"]) == 5
 
 
-def test_large_redrive_skips_letters_that_fail_again(offline: Shell) -> None:
-    with scripted(without_tenants(FakeDeadLetterApi(23_400, failing_again=100))) as api:
+@pytest.mark.parametrize("failing_again", [100, 1_000])
+def test_large_redrive_sends_each_letter_once(offline: Shell, failing_again: int) -> None:
+    with scripted(without_tenants(FakeDeadLetterApi(23_400, failing_again=failing_again))) as api:
         offline.environment["RELAY_URL"] = api.url
         assert offline.run_json("events", "resend", "--state", "dead")["count"] == 23_400
-    assert len([call for call in api.calls if call.path.startswith("/v1/dead-letters?")]) == 2
 
 
-def test_redrive_stops_when_all_letters_fail_again(offline: Shell) -> None:
-    with scripted(without_tenants(FakeDeadLetterApi(10_300, failing_again=1_000))) as api:
+@pytest.mark.parametrize(("until", "sent"), [("2026-01-30", "2026-01-30T00:00:00"), ("2026-02-01T00:00:00Z", AS_OF)])
+def test_the_earlier_of_until_and_the_count_ends_the_walk(offline: Shell, until: str, sent: str) -> None:
+    with scripted(without_tenants(FakeDeadLetterApi(1))) as api:
         offline.environment["RELAY_URL"] = api.url
-        done = offline.run("events", "resend", "--state", "dead")
-    assert (done.returncode, len(write_calls(api.calls))) == (0, 10)
-    assert numbers(only_line(done.stderr)) == [10_000]
+        offline.run_json("events", "resend", "--until", until)
+    (call,) = write_calls(api.calls)
+    assert call.body["until"].startswith(sent)
+
+
+def test_letters_left_alone_beyond_the_count_are_reported(offline: Shell) -> None:
+    def respond(call: Call) -> ScriptedResponse:
+        if call.body.get("dry_run"):
+            return counted(call, 10_000, more=True)
+        return counted(call, 1_000, left_alone={"endpoint_removed": 2})
+
+    with scripted(without_tenants(respond)) as api:
+        offline.environment["RELAY_URL"] = api.url
+        assert offline.run_json("events", "resend", "--state", "dead")["left_alone"] == {"endpoint_removed": 2}
+
+
+def test_the_server_walks_the_tenants() -> None:
+    def respond(call: Call) -> ScriptedResponse:
+        if "cursor" in call.body:
+            return counted(call, 2, tenants={"acct_a": 1, "acct_b": 1})
+        return counted(call, 1, more=True, next_cursor="acct_a.x", tenants={"acct_a": 1})
+
+    with scripted(respond) as api:
+        shell = Shell(RELAY_URL=api.url, RELAY_TENANT="*")
+        assert shell.run_json("dlq", "discard", "--dry-run")["tenants"] == {"acct_a": 2, "acct_b": 1}
+        assert shell.run_json("dlq", "discard", "--yes")["count"] == 3
+    assert [call.path for call in api.calls] == ["/v1/dead-letters/discard?tenant=*"] * 6
 
 
 def test_limit_above_count_cap_is_honored(offline: Shell) -> None:
@@ -163,29 +190,25 @@ def test_error_midway_reports_progress(offline: Shell) -> None:
     assert len(write_calls(api.calls)) == 2
 
 
-def test_concurrent_redrive_does_not_cause_endless_loop(offline: Shell) -> None:
+@pytest.mark.parametrize(("cursor", "calls"), [(None, 3), ("acct_a.", 4)])
+def test_concurrent_redrive_does_not_cause_endless_loop(offline: Shell, cursor: str | None, calls: int) -> None:
     def respond(call: Call) -> ScriptedResponse:
-        if call.method == "GET":
-            return 200, {"data": [], "next_cursor": None}
-        count = 5 if call.body.get("dry_run") else 0
-        return 202, {"dry_run": not call.key, "count": count if call.key else 5, "more": bool(call.key)}
+        return counted(call, 5) if call.body.get("dry_run") else counted(call, 0, more=True, next_cursor=cursor)
 
     with scripted(without_tenants(respond)) as api:
         offline.environment["RELAY_URL"] = api.url
         assert offline.run_json("events", "resend", "--state", "dead")["count"] == 0
-    assert len(write_calls(api.calls)) == 3
+    assert len(write_calls(api.calls)) == calls
 
 
 def test_cursor_is_followed_past_empty_batches(offline: Shell) -> None:
     responses = [(0, "a"), (0, "b"), (0, "c"), (0, "d"), (5, None)]
 
     def respond(call: Call) -> ScriptedResponse:
-        if call.method == "GET":
-            return 200, {"data": [], "next_cursor": None}
         if call.body.get("dry_run"):
-            return 202, {"dry_run": True, "count": 5, "more": False, "next_cursor": None}
+            return counted(call, 5)
         count, cursor = responses.pop(0)
-        return 202, {"dry_run": False, "count": count, "more": cursor is not None, "next_cursor": cursor}
+        return counted(call, count, more=cursor is not None, next_cursor=cursor)
 
     with scripted(without_tenants(respond)) as api:
         offline.environment["RELAY_URL"] = api.url

@@ -1,10 +1,12 @@
 """Tests for `relay events` and `relay customers`, acting as an organization."""
 
 import json
+import re
 from uuid import uuid4
 
 import pytest
 
+from relay.services.dead_letters.models import DeadLettersCounted
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
 
@@ -153,18 +155,19 @@ def test_a_set_is_resent_across_customers(organization, send):
     assert count("--status", "failed") == 2
 
 
-def test_a_long_queue_is_not_read_to_find_its_customers():
-    def respond(call):
-        if call.method == "POST":
-            return 202, {"dry_run": True, "count": 1, "more": False}
-        if call.path.startswith("/v1/tenants"):
-            return 200, {"data": [{"id": "acct_noisy"}, {"id": "acct_quiet"}], "next_cursor": None}
-        return 200, {"data": [{"tenant": "acct_noisy"}] * 100, "next_cursor": "next" if len(api.calls) < 50 else None}
+def test_a_resend_across_customers_warns_as_for_one(organization, send):
+    (_, expiring), (_, deleted) = send("ada", "/status/400"), send("bob", "/status/400")
+    ada, bob = (organization.run_json("customers", "show", uid)["id"] for uid in ("ada", "bob"))
+    organization.run_json("endpoints", "update", expiring, "--max-age", "1h", "--customer", ada)
+    organization.run_json("endpoints", "pause", expiring, "--customer", ada)
+    assert organization.run("endpoints", "delete", deleted, "--customer", bob, "--yes").returncode == 0
 
-    with scripted(respond) as api:
-        counted = Shell(RELAY_URL=api.url, RELAY_TENANT="*").run_json("events", "resend", "--type", "*", "--dry-run")
-    assert counted["tenants"] == {"acct_noisy": 1, "acct_quiet": 1}
-    assert len(api.calls) < 20
+    done = organization.run("events", "resend", "--state", "dead")
+
+    assert json.loads(done.stdout) == {"dry_run": False, "count": 1, "left_alone": {"endpoint_removed": 1}}
+    (command,) = re.findall(r"`relay (endpoints resume [^`]+)`", done.stderr.decode())
+    assert ada in command
+    assert organization.run_json(*command.split())["state"] == "active"
 
 
 def test_an_operator_that_names_a_customer_stays_in_that_customer():
@@ -172,7 +175,10 @@ def test_an_operator_that_names_a_customer_stays_in_that_customer():
 
     def respond(call):
         if call.method == "POST":
-            return 202, {"dry_run": True, "count": 1, "more": False}
+            counted = DeadLettersCounted(
+                dry_run=True, count=1, more=False, next_cursor=None, as_of="2026-01-31T09:05:00.124Z"
+            )
+            return 202, counted.model_dump(mode="json")
         if call.path == "/v1/tenants/acct_ada":
             return 200, {"id": "acct_ada", "kind": "customer", "parent": "acct_saas"}
         return 200, {"data": [{"id": "acct_saas"}] if "organization" in call.path else [], "next_cursor": None}

@@ -18,6 +18,7 @@ from tests.extras.console.harness import Browser, ConsoleHarness, Page
 from tests.extras.console.pages.event_list import HOSTILE, listed
 from tests.extras.console.pages.test_dead_letters import PATH, dead_letter_pending
 from tests.services.resending.recoveries import outage
+from tests.support.organizations import create_organization
 from tests.support.volumes import simulated_volume
 
 REDRIVE = f"{PATH}/redrive"
@@ -129,6 +130,40 @@ async def test_confirmation_explains_what_cannot_be_redriven(harness: ConsoleHar
     assert page.values("data-counted") == ["2"]
     assert page.values("data-left-alone") == ["endpoint_removed:2"]
     assert page.values("data-removed") == ["ledger"]
+
+
+async def test_resend_across_customers_warns_as_for_one(harness: ConsoleHarness, browser: Browser) -> None:
+    organization = await create_organization(harness.relay, uids=("ada", "bob"))
+    organization.act_in("ada")
+    await create_dead_letters(harness, 2, "ledger", "mailer")
+    idle = await harness.relay.create(name="idle")
+    await harness.relay.send("POST", f"/v1/endpoints/{idle['id']}/pause")
+    await harness.relay.sql("update endpoints set status = 'paused' where name = 'ledger'")
+    organization.act_in("bob")
+    deleted = await harness.relay.create(name="deleted")
+    await create_dead_letters(harness, 3, "shop")
+    await harness.relay.send("DELETE", f"/v1/endpoints/{deleted['id']}")
+    await browser.sign_in(organization.secret)
+
+    page = await get_page(browser, customers="all")
+
+    assert (page.values("data-counted"), page.values("data-on-hold")) == (["7"], ["ledger:paused"])
+    assert page.values("data-left-alone") == ["endpoint_removed:3"]
+    assert (await get_page(browser, customers="all", consumer="mailer")).values("data-on-hold") == []
+    assert (await browser.post(REDRIVE, form(page))).values("data-left-alone") == ["endpoint_removed:3"]
+
+
+async def test_cutoff_across_customers_covers_letters_dated_ahead(harness: ConsoleHarness) -> None:
+    organization = await create_organization(harness.relay, uids=("ada",))
+    organization.act_in("ada")
+    await create_dead_letters(harness, 2)
+    await harness.relay.sql("update deliveries set dead_at = dead_at + interval '1 day'")
+    organization.act_in()
+
+    counted = (await harness.relay.send("POST", "/v1/dead-letters/redrive?tenant=*", {"dry_run": True})).json()
+    resent = await harness.relay.send("POST", "/v1/dead-letters/redrive?tenant=*", {"until": counted["as_of"]})
+
+    assert counted["count"] == resent.json()["count"] == 2
 
 
 async def test_only_matches_count_as_left_alone(harness: ConsoleHarness, browser: Browser) -> None:

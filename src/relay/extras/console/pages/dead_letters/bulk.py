@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
@@ -93,6 +93,7 @@ async def _count_across(visit: PageVisit, kind: BulkAction, selection: Mapping[s
         wanted = wanted.model_copy(update={"cursor": page.next_cursor, "limit": limit - total.count})
         page = await count_dead_letters(visit.client, wanted, ALL_TENANTS, discard=kind is _DISCARD)
         total.count, total.more = total.count + page.count, page.more
+        total.as_of = max(total.as_of, page.as_of)
         total.maybe_outdated += page.maybe_outdated
         total.left_alone = dict(Counter(total.left_alone) + Counter(page.left_alone))
         total.tenants = dict(Counter(total.tenants) + Counter(page.tenants))
@@ -123,18 +124,41 @@ async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple
     return groups, next_cursor is not None
 
 
-async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
+async def _inactive_endpoints(visit: PageVisit, tenant: str | None = None) -> tuple[dict[str, str], bool]:
     """Return the state of each stopped endpoint, or "skipping" or "expiring", and whether the list was truncated."""
     inactive: dict[str, str] = {}
     has_more = False
     for state in (EndpointState.PAUSED, EndpointState.DISABLED):
-        page = await list_endpoints(visit.client, EndpointListQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
+        query = EndpointListQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS, tenant=tenant)
+        page = await list_endpoints(visit.client, query)
         for endpoint in page.data:
             skips = state is EndpointState.DISABLED and endpoint.when_disabled == "skip"
             waits = "expiring" if endpoint.max_age_seconds else state
             inactive[endpoint.name] = "skipping" if skips else waits
         has_more = has_more or page.next_cursor is not None
     return inactive, has_more
+
+
+async def _inactive_by_customer(
+    visit: PageVisit, tenants: Iterable[str], selection: Mapping[str, str]
+) -> tuple[dict[str, dict[str, str]], bool]:
+    """Like `_inactive_endpoints`, for each tenant. Only the endpoints that the resend would queue for are listed."""
+    affected: dict[str, dict[str, str]] = {}
+    checks_left, has_more = MAX_INACTIVE_ENDPOINTS, False
+    for tenant in tenants:
+        inactive, is_truncated = await _inactive_endpoints(visit, tenant)
+        has_more = has_more or is_truncated
+        for name, state in inactive.items():
+            if selection.get("consumer", name) != name:
+                continue
+            if not checks_left:
+                return affected, True
+            checks_left -= 1
+            wanted = parse_filter(DeadLettersWanted, {**selection, "consumer": name, "limit": 1})
+            counted = await count_dead_letters(visit.client, wanted, tenant, discard=False)
+            if counted.count or counted.more:
+                affected.setdefault(tenant, {})[name] = state
+    return affected, has_more
 
 
 async def _preview(visit: PageVisit, selection: Mapping[str, str]) -> list[DeadLetterRow]:
@@ -147,7 +171,14 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
     if _covers_customers(visit):
         counted = await _count_across(visit, kind, selection)
         customers = await label_tenants(visit.client, counted.tenants)
-        return {"counted": counted, "cutoff": _cutoff(selection, counted), "customers": customers}
+        stopped, has_more = await _inactive_by_customer(visit, counted.tenants if kind is _REDRIVE else (), selection)
+        return {
+            "counted": counted,
+            "cutoff": _cutoff(selection, counted),
+            "customers": customers,
+            "inactive_by_customer": stopped,
+            "has_more_inactive": has_more,
+        }
     counted = await _count(visit, kind, selection)
     groups, has_more_groups = await _matching_groups(visit, listing.fields)
     is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
@@ -254,6 +285,7 @@ async def _start_in_each_tenant(
         "dead_letters/started.html",
         title=f"{kind.verb} dead letters",
         jobs=jobs,
+        describe_left_alone=describe_left_alone,
         counted=counted,
         customers=await label_tenants(visit.client, jobs),
     )
