@@ -73,11 +73,11 @@ class Backlog:
 class Rules:
     """The settings that decide what happens to waiting events. `skips` means that it is disabled with `skip`.
 
-    That turns it off, unless it `is_disabled_by_relay`.
+    That turns it off, unless it `stays_subscribed`.
     """
 
     skips: bool = False
-    is_disabled_by_relay: bool = False
+    stays_subscribed: bool = False
     max_age_seconds: float | None = None
     latest_only: bool = False
     delay_seconds: float | None = None
@@ -94,7 +94,7 @@ class Stop:
 
 @dataclass(frozen=True, slots=True)
 class Resume:
-    """Resuming an endpoint. `recovers` means that it is ordered and Relay disabled it, so resuming recovers it."""
+    """Resuming an endpoint. `recovers` means that it is ordered and stayed subscribed, so resuming recovers it."""
 
     backlog: Backlog
     is_ordered: bool = False
@@ -229,11 +229,11 @@ def _skipping(rules: Rules, backlog: Backlog) -> Iterator[Stake]:
     if backlog.scheduled:
         text = f"{backlog.scheduled.of('scheduled event')} will fail if the endpoint is still disabled when due."
         yield Stake("failed_when_due", text, backlog.scheduled)
-    if rules.is_disabled_by_relay:
+    if rules.stays_subscribed:
         yield Stake("skipping", "New events will skip the endpoint. A recovery sends them.", is_warning=False)
         return
     text = "The endpoint will be turned off. It gets no new events, and they do not count as missing."
-    yield Stake("turned_off", f"{text} To keep them, pause it while it is active instead.")
+    yield Stake("turned_off", f"{text} To keep them, pause it instead.")
 
 
 def _editing(edit: Edit) -> Iterator[Stake]:

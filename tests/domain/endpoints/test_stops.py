@@ -4,18 +4,18 @@ from uuid import uuid4
 
 import pytest
 
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, WhenDisabled
 from relay.domain.endpoints.stops import StopCause, stop_reason
 from relay.domain.ids import EPOCH
 
 
 @pytest.mark.parametrize("cause", StopCause)
-def test_only_a_failure_counts_as_relays_disabling(cause):
+def test_cause_decides_whether_it_is_recovered_or_turned_off(cause):
     endpoint = Endpoint(
         id=uuid4(),
         tenant="acct_a",
         revision=1,
-        config=EndpointConfig(name="shop", url="https://example.com"),
+        config=EndpointConfig(name="shop", url="https://example.com", when_disabled=WhenDisabled.SKIP),
         state=EndpointState.DISABLED,
         state_reason=None,
         state_cause=cause.value,
@@ -27,6 +27,7 @@ def test_only_a_failure_counts_as_relays_disabling(cause):
         updated_at=EPOCH,
     )
     assert endpoint.is_disabled_by_relay is (cause in ("failing", "gone"))
+    assert endpoint.is_turned_off is (cause not in ("failing", "gone", "paused"))
 
 
 def test_only_a_users_pause_has_no_reason():

@@ -22,7 +22,7 @@ STEP_DAYS, EVENTS_PER_STEP = 4, 20
 
 
 class Abandoned:
-    """An endpoint that returned 410 on day 0. Another endpoint gets the same events."""
+    """An endpoint that returned 410 on day 0. It is the only subscriber to its events."""
 
     def __init__(self, sim):
         self.sim, self.harness = sim, sim.harness
@@ -37,7 +37,7 @@ class Abandoned:
         self.path = (await self.sim.add_app("left", event_types=["order.*"], when_disabled="skip")).path
         await self.sim.post()
         await gone(self.harness)
-        await self.sim.add_app("healthy", event_types=["order.*", "other"])
+        await self.sim.add_app("healthy", event_types=["other"])
         await self.sim.wait(1)
 
     async def pass_days(self, first, last):

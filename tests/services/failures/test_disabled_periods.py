@@ -34,16 +34,53 @@ async def test_only_a_users_disabling_turns_it_off(harness, cause):
     assert (period["turned_off_at"] is not None) is (cause == "manual")
 
 
-@pytest.mark.parametrize("action", ["disable", "pause"])
-async def test_user_turns_off_what_relay_disabled_and_is_warned(harness, action):
+async def test_user_turns_off_what_relay_disabled_and_is_warned(harness):
     endpoint = await harness.create(when_disabled="skip")
     await disable(harness, endpoint, "gone")
 
-    stopped = await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/{action}")
+    stopped = await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/disable")
 
     assert len(stopped.json()["warnings"]) == 1
     assert not await is_subscribed(harness)
     assert await harness.count("disabled_periods where turned_off_at > disabled_at and is_confirmed") == 1
+
+
+@pytest.mark.parametrize("cause", ["manual", "failing", "gone"])
+async def test_pausing_a_disabled_endpoint_keeps_its_new_events(harness, cause):
+    endpoint = await harness.create(when_disabled="skip", disable_after_seconds=60)
+    await disable(harness, endpoint, cause)
+
+    await act(harness, endpoint, "pause")
+
+    skipped = await harness.count("deliveries d where is_skipped(d)")
+    await harness.post_event()
+    assert await harness.count("deliveries d where is_skipped(d)") == skipped + 1
+    assert await harness.count("endpoints e where status = 'disabled' and not is_disabled_by_relay(e)") == 1
+    assert await harness.count("disabled_periods where turned_off_at is not null") == (cause == "manual")
+
+    await act(harness, endpoint, "disable")
+    assert not await is_subscribed(harness)
+    assert await harness.count("disabled_periods where turned_off_at is not null") == 1
+
+
+@pytest.mark.parametrize(
+    ("subscription", "is_dead_letter"),
+    [
+        ({"event_types": ["order_line.paid"]}, False),
+        ({"event_types": ["other", "order_line.*"]}, False),
+        ({"event_types": ["*.paid"]}, False),
+        ({"event_types": ["*"]}, False),
+        ({"event_types": ["order_line"]}, True),
+        ({"event_types": ["order_lin_.*", "order_line.paid.*"]}, True),
+    ],
+)
+async def test_event_for_only_a_turned_off_endpoint_is_no_dead_letter(harness, subscription, is_dead_letter):
+    await act(harness, await harness.create(when_disabled="skip", **subscription), "disable")
+
+    await harness.post_event("order_line.paid")
+
+    assert await harness.count("receipts where reason = 'no_route'") == is_dead_letter
+    assert await harness.count("receipts where outcome = 'no_subscribers'") == (not is_dead_letter)
 
 
 async def test_change_to_skip_turns_it_off(harness):

@@ -59,8 +59,12 @@ async def test_count_stops_at_its_limit_and_refills(harness):
     assert await missing(harness, endpoint) == (0, MAX_COUNTED)
 
 
-async def test_resume_recovers_an_ordered_endpoint_before_new_events(harness):
+@pytest.mark.parametrize("is_paused", [False, True])
+async def test_resume_recovers_an_ordered_endpoint_before_new_events(harness, is_paused):
     endpoint, events = await ordered_outage(harness)
+    if is_paused:
+        await act(harness, endpoint, "pause")
+        events += await harness.post_batch(2)
     assert (await act(harness, endpoint, "resume"))["warnings"] == []
     events += await harness.post_batch(2)
     assert await drain(harness) == []

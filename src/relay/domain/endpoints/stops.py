@@ -1,7 +1,7 @@
 """Why an endpoint is paused or disabled.
 
-With `when_disabled: skip`, an endpoint that Relay disabled stays subscribed, and its new events become dead letters.
-Any other disabled endpoint with `skip` is *turned off*: it gets no new events until a user resumes it.
+With `when_disabled: skip`, a disabled endpoint stays subscribed if Relay disabled it or a user then paused it. Its new
+events become dead letters. Any other disabled endpoint with `skip` is *turned off*: it gets no new events.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from enum import StrEnum
 
 
 class StopCause(StrEnum):
-    """The stored cause. A user who pauses or disables an already disabled endpoint makes it `manual`."""
+    """The stored cause. A user who pauses or disables an already disabled endpoint replaces it."""
 
     MANUAL = "manual"
     CREATION = "creation"
@@ -19,10 +19,13 @@ class StopCause(StrEnum):
     CANCELING = "canceling"
     FAILING = "failing"
     GONE = "gone"
+    PAUSED = "paused"  # A user paused it while it was disabled with `skip`.
     ABANDONED = "abandoned"  # Relay had it disabled for as long as it keeps dead letters.
 
 
 FAILURES = (StopCause.FAILING, StopCause.GONE)
+
+STILL_SUBSCRIBED = (*FAILURES, StopCause.PAUSED)
 
 # 0.12.0 reads these sentences, so do not reword them. Remove in 0.14.0.
 _REASONS = {

@@ -34,20 +34,27 @@ async def get_stakes(ctx: Context, endpoint_id: UUID, action: EndpointAction) ->
     backlog = await _read_backlog(ctx, endpoint)
     if action == "resume":
         is_ordered = endpoint.config.ordering is not Ordering.NONE
-        recovers = is_ordered and endpoint.is_disabled_by_relay
+        recovers = is_ordered and endpoint.stays_subscribed
         return at_stake(Resume(backlog, is_ordered, recovers))
     if action == "delete":
         return at_stake(Delete(backlog))
+    if action == "disable":
+        return at_stake(Stop(_rules(endpoint.config, EndpointState.DISABLED), backlog))
     # Pausing a disabled endpoint leaves it disabled.
-    state = EndpointState.DISABLED if action == "disable" else endpoint.state
-    return at_stake(Stop(_rules(endpoint.config, state), backlog))
+    return at_stake(Stop(_rules(endpoint.config, endpoint.state, stays_subscribed=True), backlog))
+
+
+@query(portal=True)
+async def is_turned_off(ctx: Context, endpoint_id: UUID) -> bool:
+    endpoint = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    return endpoint is not None and endpoint.is_turned_off
 
 
 async def read_edit(ctx: Context, endpoint: Endpoint, config: EndpointConfig, *, cancels: bool | None) -> Edit:
     """Describe giving the endpoint `config`. Read only the counts that this change needs."""
     store = ctx.deps.store(ExcludedDeliveries)
-    before = _rules(endpoint.config, endpoint.state, is_disabled_by_relay=endpoint.is_disabled_by_relay)
-    after = _rules(config, endpoint.state, is_disabled_by_relay=endpoint.is_disabled_by_relay)
+    before = _rules(endpoint.config, endpoint.state, stays_subscribed=endpoint.stays_subscribed)
+    after = _rules(config, endpoint.state, stays_subscribed=endpoint.stays_subscribed)
     backlog = Backlog() if before == after else await _read_backlog(ctx, endpoint)
     too_old = excluded = NONE
     if after.max_age_seconds and after.max_age_seconds != before.max_age_seconds:
@@ -63,10 +70,10 @@ async def cancel_excluded(ctx: Context, endpoint: Endpoint) -> None:
         ctx.deps.emit(event)
 
 
-def _rules(config: EndpointConfig, state: EndpointState, *, is_disabled_by_relay: bool = False) -> Rules:
+def _rules(config: EndpointConfig, state: EndpointState, *, stays_subscribed: bool = False) -> Rules:
     return Rules(
         skips=state is EndpointState.DISABLED and config.when_disabled is WhenDisabled.SKIP,
-        is_disabled_by_relay=is_disabled_by_relay,
+        stays_subscribed=stays_subscribed,
         max_age_seconds=config.max_age_seconds,
         latest_only=config.latest_only,
         delay_seconds=config.delay_seconds or None,

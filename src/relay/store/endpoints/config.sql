@@ -237,11 +237,11 @@ where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: confirm_disabled
--- parameters: tenant, id
+-- parameters: tenant, id, is_pause boolean
 -- index: endpoints_page
 -- Record that a user wants an already disabled endpoint to stay disabled. Requires bump_rules.
-update endpoints e set status_cause = 'manual'
-where e.tenant = $1 and e.id = $2 and e.removed_at is null
+update endpoints e set status_cause = case when $is_pause and e.when_disabled = 'skip' then 'paused' else 'manual' end
+where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: rotate_secret

@@ -120,7 +120,7 @@ class Retention:
         return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
     async def turn_off_abandoned_endpoints(self, days: float, *, batch: int) -> int:
-        """Turn off up to `batch` endpoints that Relay has had disabled with `skip` for `days`. Return their number."""
+        """Turn off up to `batch` endpoints that have been disabled with `skip` for `days`. Return their number."""
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
             count: int = await on(connection).fetch_value("turn_off_abandoned_endpoints", days, batch)

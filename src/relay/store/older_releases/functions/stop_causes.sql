@@ -30,6 +30,9 @@ end $$;
 
 -- Trigger: record that a user disabled an endpoint, or confirmed Relay's disabling.
 create or replace function derive_turning_off() returns trigger language plpgsql as $$ begin
+    if (select e.status_cause = 'paused' from endpoints e where e.id = new.endpoint_id) then
+        return new;  -- This version sets `is_confirmed` for a pause too.
+    end if;
     if new.skips then
         new.turned_off_at := clock_timestamp();
     end if;

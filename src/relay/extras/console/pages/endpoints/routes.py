@@ -27,6 +27,7 @@ from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
 from relay.services.endpoints.responses import EndpointPage
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
+from relay.services.endpoints.stakes import is_turned_off
 from relay.services.endpoints.transformations.service import may_transform
 from relay.services.receipts.service import get_payload_starts
 from relay.services.recoveries.service import is_disabled_by_user
@@ -108,7 +109,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         may_transform=await may_transform(visit.client, endpoint_id),
         address=mask_endpoint_url(endpoint.url),
         offers=await load_offers(visit.client, endpoint, was_repaired=visit.query(FLASH_PARAMETER) in _AFTER_REPAIR),
-        why=view.blocked_reason(endpoint, is_recoverable=is_recoverable),
+        why=view.blocked_reason(endpoint, is_turned_off=await is_turned_off(visit.client, endpoint_id)),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
         is_recoverable=is_recoverable,
         primary=view.primary_action(endpoint, health),

@@ -15,7 +15,8 @@ end $$;
 
 -- Insert the receipts of the given events that have no deliveries, and return the ids of those that closed at once.
 --
--- The others are dead letters, and count toward the dead-letter inflow signal.
+-- The others are dead letters, and count toward the dead-letter inflow signal. An event is not one if its only
+-- subscribers are turned off, because an abandoned endpoint would then fill the dead-letter queue for ever.
 create or replace function insert_unrouted_receipts(p_events new_event[], p_rules bigint) returns uuid[]
 language plpgsql as $$
 declare
@@ -28,7 +29,10 @@ begin
                case when not u.closes then 'no_route'::dead_reason end, case when not u.closes then now() end,
                case when u.closes then 'no_subscribers'::receipt_outcome end, case when u.closes then now() end
         from unnest(p_events) e
-        cross join lateral (select closes_unrouted(e.tenant, e.fan_out) as closes offset 0) u
+        cross join lateral (
+            select closes_unrouted(e.tenant, e.fan_out) or has_turned_off_subscriber(e.tenant, e.type, e.source) as closes
+            offset 0
+        ) u
         where coalesce(e.fan_out, 0) = 0
         returning id, tenant, reason, outcome
     ), counted as (
