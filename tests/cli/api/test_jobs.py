@@ -3,7 +3,6 @@
 import io
 
 import httpx
-import pytest
 
 from relay.api_client import ApiClient
 from relay.cli.api.jobs import watch_job
@@ -26,9 +25,8 @@ def test_a_stalled_job_is_returned_while_it_runs():
     assert watch(lambda: RUNNING, stalled_seconds=0.1) == (RUNNING, [])
 
 
-@pytest.mark.parametrize(("notes_errors", "count"), [(True, 1), (False, 0)])
-def test_a_repeated_error_is_noted_at_most_once(notes_errors, count):
+def test_a_repeated_error_is_noted_once():
     failing, done = RUNNING | {"last_error": "deadlock"}, RUNNING | {"status": "done", "count": 2}
-    job, notes = watch(iter([failing, failing, done]).__next__, notes_errors=notes_errors)
+    job, notes = watch(iter([failing, failing, done]).__next__)
     assert job == done
-    assert ["deadlock" in each for each in notes] == [True] * count
+    assert ["deadlock" in each for each in notes] == [True]

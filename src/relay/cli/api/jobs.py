@@ -19,19 +19,12 @@ Job = TypeVar("Job", bound="ReplayShown | RecoveryShown | ErasureShown")
 
 
 def watch_job(
-    relay: ApiClient,
-    streams: Streams,
-    path: str,
-    job: Job,
-    label: str,
-    *,
-    stalled_seconds: float = inf,
-    notes_errors: bool = False,
+    relay: ApiClient, streams: Streams, path: str, job: Job, label: str, *, stalled_seconds: float = inf
 ) -> Job:
     """Show a progress bar until the job at `path` ends, or waits for a deadline. Return its last state.
 
-    If the job does not change for `stalled_seconds`, stop watching and return it, although it is still running. With
-    `notes_errors`, print each new error of a step on stderr.
+    If the job does not change for `stalled_seconds`, stop watching and return it, although it is still running.
+    Print each new error of a step on stderr.
     """
     done, total = _steps(job)
     changed_at = time.monotonic()
@@ -48,7 +41,7 @@ def watch_job(
             if latest != job:
                 changed_at = time.monotonic()
             job = latest
-            error = job["last_error"] if notes_errors else None
+            error = job["last_error"]
             if error and error != reported_error:
                 reported_error = error
                 streams.note(f"A step failed and will be retried. {error}")

@@ -86,7 +86,7 @@ def command(
 def _ask(relay: ApiClient, streams: Streams, body: dict[str, object]) -> None:
     """Show the count and the oldest event, because old events can go out. Then ask."""
     counted = _request(relay, {**body, "dry_run": True}, watch=None, cancel=None)
-    counted = watch_job(relay, streams, _path(counted["id"]), counted, "Counting (%)", notes_errors=True)
+    counted = watch_job(relay, streams, _path(counted["id"]), counted, "Counting (%)")
     oldest = f" The oldest event is from {counted['oldest_event_at']}." if counted["count"] else ""
     streams.note(f"Events to send: {counted['count']:,}. Waiting retries to restart: {counted['retries']:,}.{oldest}")
     for sentence in describe_left_alone(counted["left_alone"]):
@@ -113,7 +113,7 @@ def _watch(relay: ApiClient, recovery: RecoveryShown, streams: Streams) -> None:
     if recovery["status"] == "running":
         streams.note(f"Running. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
     label = "Counting (%)" if recovery["dry_run"] else "Recovering (%)"
-    recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, label, notes_errors=True)
+    recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, label)
     _show(recovery, streams)
     streams.warn(*recovery.get("warnings", ()))
     if recovery["status"] == "canceled":
