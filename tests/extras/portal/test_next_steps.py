@@ -1,5 +1,7 @@
 """The portal's pages agree with themselves, and lead to the step that gets the missed events."""
 
+import pytest
+
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.extras.portal.app import create_portal
@@ -7,6 +9,7 @@ from relay.extras.portal.pages.deliveries import routes
 from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.gateway.api.harness import attempt_record
 from tests.services.failures.disabling import act
+from tests.services.resending import recoveries, replays
 from tests.services.resending.recoveries import recover, step
 
 
@@ -52,6 +55,34 @@ async def test_empty_recovery_links_to_resending_past_events(harness, organizati
     recovery = await recover(harness, endpoint=endpoint["id"])
     page = await ada.open("GET", f"{BASE}/recoveries/{recovery['id']}")
     assert f'href="{BASE}/endpoints/{endpoint["id"]}/replay"' in page.markup
+
+
+@pytest.mark.parametrize("dry_run", [False, True])
+@pytest.mark.parametrize("kind", ["recoveries", "replays"])
+async def test_progress_page_follows_a_job_until_it_ends_or_is_stopped(harness, organization, kind, dry_run):
+    ada = await sign_in(harness, organization)
+    await harness.post_event()
+    endpoint = await harness.create()
+
+    async def start():
+        if kind == "replays":
+            path = await replays.start(harness, endpoint, dry_run=dry_run)
+        else:
+            path = await recoveries.start(harness, endpoint=endpoint["id"], missing_since="2020-01-01", dry_run=dry_run)
+        return BASE + path.removeprefix("/v1")
+
+    stopped, finished = await start(), await start()
+    assert f"{stopped}/cancel" in (await ada.open("GET", stopped)).values("action")
+    await ada.open("POST", f"{stopped}/cancel")
+    await replays.finish(harness)
+    while await step(harness):
+        pass
+
+    assert (await ada.open("GET", stopped)).states == ["warn"]
+    page = await ada.open("GET", finished)
+    assert page.states == ([] if dry_run else ["good"])
+    can_send = dry_run and kind == "recoveries"
+    assert page.values("action") == ([f"{BASE}/endpoints/{endpoint['id']}/recover"] if can_send else [])
 
 
 async def test_resume_and_recovery_offer_what_passed_while_the_endpoint_was_turned_off(harness, organization):

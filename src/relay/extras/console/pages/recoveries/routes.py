@@ -111,9 +111,10 @@ async def start(visit: PageVisit) -> Response:
 async def show(visit: PageVisit) -> Response:
     recovery = await get_recovery(visit.client, visit.path_id(ids.RECOVERY))
     return visit.page(
-        "recoveries/detail.html",
+        "job_progress.html",
         title="Count for a recovery" if recovery.dry_run else "Recovery",
-        recovery=recovery,
+        job=recovery,
+        is_recovery=True,
         offers=await load_recovery_offers(visit.client, recovery),
         left_alone=describe_left_alone(recovery.left_alone),
         url=f"{PATH}/{recovery.id}",

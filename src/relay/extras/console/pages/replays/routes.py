@@ -74,11 +74,13 @@ async def show(visit: PageVisit) -> Response:
     replay = await get_replay(visit.client, visit.path_id(ids.REPLAY))
     found = await if_found(get_endpoint(visit.client, ids.parse(ids.ENDPOINT, replay.endpoint_id)))
     return visit.page(
-        "replays/detail.html",
+        "job_progress.html",
         title="Count for a resend" if replay.dry_run else "Resend",
         endpoint=found and found.value,
         modes=_MODES,
-        replay=replay,
+        mode=LISTED if replay.as_listed else replay.mode,
+        job=replay,
+        is_recovery=False,
         url=f"{PATH}/{replay.id}",
         back=endpoint_url(replay.endpoint_id, "replays"),
     )

@@ -57,7 +57,12 @@ async def show(visit: Visit) -> Response:
     offers = await load_recovery_offers(visit.client, recovery)
     left_alone = describe_left_alone(recovery.left_alone)
     return visit.render(
-        "recoveries/progress.html", recovery=recovery, endpoint=endpoint.value, offers=offers, left_alone=left_alone
+        "job_progress.html",
+        job=recovery,
+        is_recovery=True,
+        endpoint=endpoint.value,
+        offers=offers,
+        left_alone=left_alone,
     )
 
 

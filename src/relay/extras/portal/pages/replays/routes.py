@@ -55,7 +55,7 @@ async def start(visit: Visit) -> Response:
 async def show(visit: Visit) -> Response:
     replay = await get_replay(visit.client, visit.path_id(ids.REPLAY))
     endpoint = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, replay.endpoint_id))
-    return visit.render("replays/progress.html", replay=replay, endpoint=endpoint.value)
+    return visit.render("job_progress.html", job=replay, is_recovery=False, endpoint=endpoint.value)
 
 
 async def cancel(visit: Visit) -> Response:
