@@ -1,12 +1,16 @@
 """`cancel_excluded` ends exactly the deliveries that a subscription excludes, and none is sent meanwhile."""
 
+import asyncio
 import os
 
+import asyncpg
 import pytest
 
 from relay.dispatcher.maintenance.jobs import job_steps
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints import excluded
+from relay.store.jobs.kinds import CANCELLATIONS
+from relay.store.jobs.steps import StepFailed, failing_jobs
 from tests.services.ordering.ordered_events import claim, drain
 from tests.services.sources.management import create_vendor
 from tests.support.consistency import assert_consistent_through
@@ -120,6 +124,62 @@ async def test_dispatcher_finishes_a_cancellation_and_a_resume_waits_for_it(harn
 
     assert (await harness.get(path)).json()["state"] == "active"
     assert await drain(harness) == ["kept"]
+
+
+async def test_failed_step_is_reported_and_backs_off(harness, monkeypatch):
+    path = await create(harness)
+    await interrupt(harness, monkeypatch, path)
+    await harness.sql("update endpoints set canceling_failures = 100")
+    canceler = excluded.ExcludedCanceler(harness.database)
+    async with harness.database.transaction() as holder:
+        await holder.execute("select from receipts for update")
+        with pytest.raises(StepFailed):
+            await canceler.take_step()
+
+    assert [job.kind for job in await failing_jobs(harness.database, 10)] == [CANCELLATIONS.name]
+    assert await canceler.take_step() is None
+
+    await harness.sql("update endpoints set canceling_due_at = now()")
+    await canceler.take_step()
+    assert await failing_jobs(harness.database, 10) == []
+    await finish(harness)
+    assert await drain(harness) == ["kept"]
+
+
+async def test_step_locks_its_deliveries_before_the_endpoint(harness, monkeypatch):
+    """The recorder locks them in this order when it disables an endpoint."""
+    await interrupt(harness, monkeypatch, await create(harness))
+    await harness.sql("update endpoints set canceling_failures = 1")
+    recorder = await asyncpg.connect(harness.dsn)
+    await recorder.execute("begin; select from deliveries for no key update")
+    step = asyncio.create_task(excluded.ExcludedCanceler(harness.database).take_step())
+
+    async def has_waited():
+        is_blocking = "select exists (select from pg_locks where pg_backend_pid() = any (pg_blocking_pids(pid)))"
+        return step.done() or await recorder.fetchval(is_blocking)
+
+    try:
+        await eventually(has_waited, 30, "the step waits for a delivery")
+        assert await recorder.fetch("select id from endpoints for no key update skip locked")
+    finally:
+        await recorder.close()
+        await asyncio.gather(step, return_exceptions=True)
+
+
+async def test_first_step_waits_for_appends_under_the_old_subscription(harness, monkeypatch):
+    await interrupt(harness, monkeypatch, await create(harness))
+    monkeypatch.setattr(excluded, "SETTLE_SECONDS", 3600)
+    await finish(harness)
+    assert await states(harness) == ["pending"] * 4
+
+
+async def test_endpoints_of_one_tenant_take_turns(harness, monkeypatch):
+    other = f"/v1/endpoints/{(await harness.create(name='audit'))['id']}"
+    await interrupt(harness, monkeypatch, await create(harness))
+    monkeypatch.setattr(excluded, "PROMPT_PAGES", 0)
+    await change(harness, other, CANCEL)
+    canceler = excluded.ExcludedCanceler(harness.database)
+    assert len({(await canceler.take_step()).endpoint_id for _ in range(2)}) == 2
 
 
 async def test_pause_during_a_cancellation_remains(harness, monkeypatch):

@@ -21,9 +21,10 @@ STORE = SOURCE / "store"
 CALL_METHODS = {"fetch", "fetch_one", "fetch_value", "execute", "bind"}
 STATEMENTS = list(statements.load().values())
 SOURCES = function_sources()
-FUNCTIONS = {name: name for name in ("void_events", "ack_deliveries")} | {
-    name: name for name in ("expire_dead_letters", "record_successes")
-}
+FUNCTIONS = {name: name for name in ("void_events", "ack_deliveries", "record_successes")}
+FUNCTIONS |= dict.fromkeys(
+    ("expire_dead_letters", "discard_dead_letters", "cancel_excluded_deliveries"), "end_deliveries"
+)
 FUNCTIONS["append_events"] = "insert_unordered_deliveries"
 FUNCTIONS["expire_deliveries"] = "expire_deliveries_after"
 FUNCTIONS["advance_pruning"] = "delete_receipts"
@@ -39,8 +40,7 @@ UNFENCED_WRITES = {
     "append_events": "creates the deliveries",
     "append_one_event": "creates the deliveries",
     "append_and_lease": "creates the deliveries",
-    "end_excluded_leases": "applies regardless of the lease: it ends the lease and keeps the token",
-    "cancel_excluded_deliveries": "changes only pending deliveries",
+    "cancel_excluded_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
     "void_events": "cancels unsent deliveries and their leases",
     "expire_deliveries": "changes only pending deliveries",
     "dead_letter_removed": "changes only pending deliveries",
@@ -52,7 +52,7 @@ UNFENCED_WRITES = {
     "insert_routed_deliveries": "creates deliveries for unrouted events",
     "insert_skipped_deliveries": "creates dead letters for events that had no delivery",
     "send_delivery_now": "changes only a pending delivery",
-    "discard_deliveries": "changes only dead deliveries",
+    "discard_dead_letters": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",
     "advance_pruning": "skips outstanding deliveries",
     "erase_response": "only clears the last error and a stored response",

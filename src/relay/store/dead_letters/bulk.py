@@ -143,10 +143,6 @@ async def discard(
     requeuer: Requeuer, deliveries: Sequence[UUID], unrouted: Sequence[UUID], until: datetime | None
 ) -> int:
     """Discard dead letters, and return their number. A receipt with nothing outstanding closes as incomplete."""
-    rows = await requeuer.fetch("discard_deliveries", list(deliveries), until)
-    discards = Counter(row["receipt_id"] for row in rows)  # By receipt. An unrouted event counts as one.
-    receipts = await requeuer.lock_receipts({*discards, *unrouted})
-    discards.update(receipt["id"] for receipt in receipts if receipt["unrouted"])
-    updated = await requeuer.fetch("count_discards", list(discards), list(discards.values()))
-    requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(receipt["closed"] for receipt in updated)
-    return discards.total()
+    (ended,) = await requeuer.fetch("discard_dead_letters", list(deliveries), list(unrouted), until)
+    requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += ended["closed"]
+    return int(ended["discarded"])

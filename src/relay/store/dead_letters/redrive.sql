@@ -176,19 +176,14 @@ update deliveries d
 set due_at = (select p.due_at from placed p where p.endpoint_id = d.endpoint_id)
 where d.id = any (array(select h.id from held h));
 
--- name: discard_deliveries
--- parameters: tenant, deliveries uuid[], dead_before timestamptz or null
--- index: deliveries_pkey
--- Discard dead letters. Skip a delivery that failed again after it was selected.
-with held as materialized (
-    select d.id from deliveries d
-    where d.tenant = $tenant and d.id = any ($deliveries::uuid[]) and d.status = 'dead' and d.discarded_at is null
-      and ($dead_before::timestamptz is null or d.dead_at < $dead_before)
-    order by d.id for no key update
-)
-update deliveries d set discarded_at = now()
-where d.id = any (array(select h.id from held h))
-returning d.id, d.receipt_id;
+-- name: discard_dead_letters
+-- parameters: tenant, deliveries uuid[], unrouted receipts uuid[], dead_before timestamptz or null
+-- index: deliveries_pkey, receipts_pkey
+select e.deliveries + e.events as discarded, e.closed
+from end_deliveries(
+    array(select d.id from deliveries d where d.id = any ($deliveries::uuid[]) and d.tenant is not distinct from $tenant),
+    array(select r.id from receipts r where r.id = any ($unrouted::uuid[]) and r.tenant is not distinct from $tenant),
+    'discarded', $dead_before::timestamptz) e;
 
 -- name: lock_receipts
 -- parameters: tenant, receipts uuid[]
@@ -214,18 +209,6 @@ update receipts r
 set acked = r.acked - b.acks, discarded = r.discarded - b.discards, redriven = true, outcome = null, closed_at = null
 from unnest($receipts::uuid[], $undone_acks::integer[], $undone_discards::integer[]) as b (id, acks, discards)
 where r.id = b.id and r.tenant is not distinct from $tenant;
-
--- name: count_discards
--- parameters: tenant, receipts uuid[], discards integer[]
--- index: receipts_pkey
--- Add discarded dead letters to their receipts. Requires lock_receipts. Return whether each receipt is now closed.
-update receipts r
-set discarded = r.discarded + b.discards, unrouted_at = null,
-    outcome = closing_outcome(r.expected, r.acked, r.discarded + b.discards, r.redriven),
-    closed_at = case when r.acked + r.discarded + b.discards >= greatest(r.expected, 1) then clock_timestamp() end
-from unnest($receipts::uuid[], $discards::integer[]) as b (id, discards)
-where r.id = b.id and r.tenant is not distinct from $tenant
-returning r.id, r.outcome is not null as closed;
 
 -- name: tenant_rules
 -- parameters: tenant

@@ -8,9 +8,7 @@ paused with the cause `canceling`. The request cancels the first pages, and disp
 from __future__ import annotations
 
 import json
-from collections import Counter
 from collections.abc import Awaitable, Callable
-from typing import ClassVar
 from uuid import UUID
 
 import asyncpg
@@ -19,10 +17,11 @@ from relay.domain.endpoints.config import SUBSCRIPTION_FIELDS, Endpoint, Endpoin
 from relay.domain.endpoints.stops import StopCause, stop_reason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule
-from relay.domain.telemetry.events import Loop, ReceiptsClosed, TelemetryEvent
+from relay.domain.telemetry.events import ReceiptsClosed, TelemetryEvent
 from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
-from relay.store.jobs.steps import StepResult
+from relay.store.jobs.kinds import CANCELLATIONS
+from relay.store.jobs.steps import JobSteps, StepResult
 from relay.store.journal.routing_rules import read_rule
 from relay.store.replays.sender import endpoint_rule, match_page
 
@@ -74,48 +73,31 @@ class ExcludedDeliveries:
         return count, False
 
 
-class ExcludedCanceler:
-    """The cancellations of all endpoints, which take turns. Several processes can repeat a page without harm."""
+class ExcludedCanceler(JobSteps):
+    """Cancels a page at each step. Several processes can repeat a page without harm."""
 
-    loop = Loop.REPLAYER
-    idle_ratio: ClassVar[float] = 1.0
+    kind = CANCELLATIONS
 
-    def __init__(self, database: Database) -> None:
-        self._database = database
-        self._last_endpoint = _START
-
-    async def take_step(self) -> StepResult | None:
-        """Cancel a page for the next endpoint. Return None if none is due."""
-        endpoint_id = await self._database.fetch_value("next_cancellation", self._last_endpoint)
-        if endpoint_id is None:
-            return None
-        self._last_endpoint = endpoint_id
-        job = await self._database.fetch_one("read_cancellation", endpoint_id, SETTLE_SECONDS)
-        return None if job is None or job["wait_seconds"] else await self._step(job)
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        cancellation = await on(connection).fetch_one("read_cancellation", job["id"], SETTLE_SECONDS)
+        if cancellation is None:  # Another process has finished it.
+            return StepResult(handled=0)
+        if wait_seconds := cancellation["wait_seconds"]:
+            await on(connection).execute(self.kind.statement("set_failures"), job["id"], 0, None, wait_seconds)
+            return StepResult(handled=0)
+        return await _cancel_page(connection, cancellation)
 
     async def catch_up(self, endpoint_id: UUID, sleep: Callable[[float], Awaitable[None]]) -> list[TelemetryEvent]:
         """Cancel a few pages for one endpoint now, and return their telemetry."""
         events: list[TelemetryEvent] = []
         for _ in range(PROMPT_PAGES):
-            job = await self._database.fetch_one("read_cancellation", endpoint_id, SETTLE_SECONDS)
-            if job is None:
+            cancellation = await self._database.fetch_one("read_cancellation", endpoint_id, SETTLE_SECONDS)
+            if cancellation is None:
                 break
-            await sleep(job["wait_seconds"])
-            events += (await self._step(job)).events
-        return events
-
-    async def _step(self, job: asyncpg.Record) -> StepResult:
-        """Cancel a page's excluded deliveries, and discard those that are dead letters."""
-        rule, after = endpoint_rule(job), job["canceling_after"]
-        async with self._database.connection() as connection:
-            excluded, last = await _read_page(connection, rule, after)
-        closed: Counter[ReceiptOutcome] = Counter()
-        if excluded:
+            await sleep(cancellation["wait_seconds"])
             async with self._database.transaction() as connection:
-                closed.update(await _cancel(connection, rule.tenant, excluded))
-        await self._database.execute("advance_cancellation", rule.endpoint_id, job["revision"], after, last)
-        events = tuple(ReceiptsClosed(outcome, count) for outcome, count in closed.items())
-        return StepResult(len(excluded), events, has_new_deliveries=last is None, endpoint_id=rule.endpoint_id)
+                events += (await _cancel_page(connection, cancellation)).events
+        return events
 
 
 async def apply_choice(
@@ -140,12 +122,11 @@ async def _read_page(connection: Connection, rule: Rule, after: UUID) -> tuple[l
     return excluded, None if is_last else rows[examined - 1]["id"]
 
 
-async def _cancel(connection: Connection, tenant: str, deliveries: list[UUID]) -> list[ReceiptOutcome]:
-    sql = on(connection)
-    locked = await sql.fetch("lock_excluded_deliveries", tenant, deliveries)
-    await sql.execute("lock_receipts", tenant, [row["receipt_id"] for row in locked])
-    await sql.execute("end_excluded_leases", tenant, deliveries)
-    closed = [ReceiptOutcome(row[0]) for row in await sql.fetch("cancel_excluded_deliveries", deliveries)]
-    receipts = [row["receipt_id"] for row in await sql.fetch("discard_deliveries", tenant, deliveries, None)]
-    discarded = await sql.fetch("count_discards", tenant, receipts, [1] * len(receipts))
-    return closed + [ReceiptOutcome.CLOSED_INCOMPLETE for row in discarded if row["closed"]]
+async def _cancel_page(connection: Connection, cancellation: asyncpg.Record) -> StepResult:
+    """Cancel a page's excluded deliveries, discard those that are dead letters, and store the page's end."""
+    rule, after = endpoint_rule(cancellation), cancellation["canceling_after"]
+    excluded, last = await _read_page(connection, rule, after)
+    closed = await on(connection).fetch_value("cancel_excluded_deliveries", excluded)
+    await on(connection).execute("advance_cancellation", rule.endpoint_id, cancellation["revision"], after, last)
+    events = (ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed),) if closed else ()
+    return StepResult(len(excluded), events, has_new_deliveries=last is None, endpoint_id=rule.endpoint_id)

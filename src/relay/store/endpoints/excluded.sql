@@ -1,5 +1,5 @@
 -- Find and cancel the undelivered events that an endpoint's subscription excludes.
--- Idioms (docs/internals/sql.md): unmerged query, hidden filter, batch lookup.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter.
 
 -- name: undelivered_events
 -- parameters: endpoint, after, limit, example_source_prefix
@@ -39,68 +39,36 @@ select count(*) from (
 -- The revision stays, because this is part of one change.
 update endpoints e
 set canceling_after = '00000000-0000-0000-0000-000000000000',
+    canceling_due_at = now(), canceling_failures = 0, canceling_error = null,
     status = case when e.status = 'active' then 'paused' else e.status end,
     status_cause = case when e.status = 'active' then 'canceling' else e.status_cause end,
     status_reason = case when e.status = 'active' then $reason else e.status_reason end
 where e.tenant = $tenant and e.id = $id and e.removed_at is null;
 
--- name: next_cancellation
--- parameters: last_endpoint
--- index: endpoints_canceling
-select e.id from endpoints e where e.canceling_after is not null and e.removed_at is null
-order by e.id <= $1, e.id limit 1;
-
 -- name: read_cancellation
 -- parameters: endpoint, settle_seconds
--- index: endpoints_pkey or endpoints_canceling
+-- index: endpoints_pkey
 -- The first page waits for the appends that began under the old subscription.
 select e.id as endpoint_id, e.tenant, e.name, e.event_types, e.filter::text, e.channels, e.source, e.wildcard_sources,
        e.revision, e.canceling_after,
        case when e.canceling_after = '00000000-0000-0000-0000-000000000000' and e.updated_at <= now()
             then greatest($2::double precision - date_part('epoch', now() - e.updated_at), 0)
             else 0 end as wait_seconds
-from endpoints e where e.id = $1 and e.canceling_after is not null and e.removed_at is null;
+from endpoints e where e.id = $1 and (e.canceling_after is not null and e.removed_at is null) is true;
 
 -- name: advance_cancellation
 -- parameters: endpoint, revision, after, last or null
--- index: endpoints_pkey or endpoints_canceling
+-- index: endpoints_pkey
 -- Store a page's end, unless the endpoint has changed since it was read. The last page also ends the pause.
 -- A user's own pause has another cause, and so remains.
 update endpoints e
-set canceling_after = $last::uuid,
+set canceling_after = $last::uuid, canceling_due_at = now(), canceling_failures = 0, canceling_error = null,
     status = case when $last is null and e.status_cause = 'canceling' then 'active' else e.status end,
     status_cause = case when $last is null and e.status_cause = 'canceling' then null else e.status_cause end,
     status_reason = case when $last is null and e.status_cause = 'canceling' then null else e.status_reason end
 where e.id = $endpoint and e.revision = $revision and e.canceling_after = $after;
 
--- name: lock_excluded_deliveries
--- parameters: tenant, deliveries uuid[]
--- index: deliveries_pkey
-select d.id, d.receipt_id from deliveries d
-where d.tenant is not distinct from $1 and d.id = any ($2::uuid[])
-  and d.status::text in ('pending', 'in_flight', 'dead') and d.discarded_at is null
-order by d.id for no key update;
-
--- name: end_excluded_leases
--- parameters: tenant, deliveries uuid[]
--- index: deliveries_pkey
--- Requires lock_excluded_deliveries. As in `cancel_events`, an attempt in flight is recorded but not retried, and it
--- holds its ordering key meanwhile.
-with held as materialized (
-    select d.id, d.tenant, d.endpoint_id, d.order_key, d.lease_token, d.lease_until from deliveries d
-    where d.tenant is not distinct from $1 and d.id = any ($2::uuid[]) and d.status::text = 'in_flight'
-    order by d.id for no key update
-), marked as (
-    insert into order_marks (tenant, endpoint_id, order_key, held_until, held_by)
-    select d.tenant, d.endpoint_id, d.order_key,
-           (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.url <> ''), d.id
-    from held d where d.order_key is not null and d.lease_token is not null
-)
-update deliveries d set status = 'pending', acked_token = d.lease_token, lease_token = null, lease_until = null
-where d.id = any (array(select h.id from held h));
-
 -- name: cancel_excluded_deliveries
 -- parameters: deliveries uuid[]
 -- index:
--- Requires lock_excluded_deliveries. Return the outcomes of the receipts that this closes.
-select c.outcome::text as outcome from unnest(cancel_deliveries($1::uuid[], null)) c;
+select e.closed from end_deliveries($1::uuid[], '{}', 'canceled') e;

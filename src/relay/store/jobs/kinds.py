@@ -1,6 +1,6 @@
 """Declare the kinds of background job.
 
-Each kind has its own table, with a key and the columns `tenant`, `next_step_at`, `failures` and `last_error`. The
+Each kind has a table, with a key, a `tenant`, and columns for its next step's time, its failures and its error. The
 statements that all kinds share are written once, between the lines `-- for each job` and `-- end`. Loading repeats such
 a block for each kind, and fills in fields such as `{job.table}`. The table's alias is `j`.
 
@@ -58,6 +58,10 @@ class JobKind:
     key: str = "id"
     due: str = "next_step_at"
     """The column that holds the time of the next step."""
+    failures: str = "failures"
+    error: str = "last_error"
+    lock: str = "for no key update skip locked"
+    """The clause that locks a job for its step. Without one, a step must be repeatable, and clear its failures."""
     columns: str = "j.*"
     """The columns that a step receives. They include the key, `tenant` and `failures`."""
     history: JobTable | None = None
@@ -97,6 +101,19 @@ RECOVERY_TASKS = JobKind(
     order="j.tenant, j.next_step_at",
     unfinished="true",
     turn="j.tenant",
+)
+CANCELLATIONS = JobKind(
+    "cancellation of excluded events",
+    Loop.REPLAYER,
+    "endpoints",
+    index="endpoints_canceling_due",
+    order="j.canceling_due_at",
+    unfinished="j.canceling_after is not null and j.removed_at is null",
+    due="canceling_due_at",
+    failures="canceling_failures",
+    error="canceling_error",
+    lock="",  # An endpoint is locked after its deliveries.
+    columns="j.id, j.tenant, j.canceling_failures as failures",
 )
 BULK_JOBS = JobKind(
     "bulk action",
@@ -144,7 +161,17 @@ DELETIONS = JobKind(
     due="due_at",
 )
 
-KINDS = (REPLAYS, RECOVERIES, RECOVERY_TASKS, SKIP_CONVERSIONS, BULK_JOBS, ORDER_CHANGES, ERASURES, DELETIONS)
+KINDS = (
+    REPLAYS,
+    RECOVERIES,
+    RECOVERY_TASKS,
+    SKIP_CONVERSIONS,
+    CANCELLATIONS,
+    BULK_JOBS,
+    ORDER_CHANGES,
+    ERASURES,
+    DELETIONS,
+)
 
 _GROUPS = {
     "job": KINDS,

@@ -110,7 +110,8 @@ class JobSteps(ABC):
                     return None
                 if self.required_reserve and self._database.disk is not None:
                     self._database.disk.check_reserve(self.required_reserve)
-                if job["failures"]:  # Clear the count, the error and the delay. A failed step rolls this back.
+                if job["failures"] and self.kind.lock:
+                    # Clear the count, the error and the delay. A failed step rolls this back.
                     await on(connection).execute(self.kind.statement("set_failures"), job[self.kind.key], 0, None, 0.0)
                 return await self.step(connection, job)
         except Exception as error:

@@ -18,7 +18,7 @@
 -- Re-drive  A user can resend a delivery that has no lease. The same row becomes `pending` in its next `generation`,
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
 -- Cancel    A user can cancel only a `pending` delivery. It is then not sent. It is stored as `delivered`, and its
---           `canceled_at` tells it from a success. Canceling its whole event also ends a lease: see `cancel_events`.
+--           `canceled_at` tells it from a success. Canceling its whole event also ends a lease: see `end_deliveries`.
 -- Replace   At a `latest_only` endpoint, the sequencer cancels a delivery in favor of a later event of its `series`,
 --           and sets `replaced_by`. This happens when a `pending` delivery is first in its ordering key, and its
 --           planned wait or the later event's is over. The newest event whose `deliver_at` has passed then replaces
@@ -39,6 +39,14 @@ create type dead_reason as enum (
     'internal_error', 'endpoint_disabled', 'too_old', 'erased', 'transformation_failed',
     'source_changed',  -- Only in the inflow signal's tables. A delivery stores `endpoint_removed`; see `shown_reason`.
     'unfilterable'
+);
+
+-- Why `end_deliveries` is called. Every cause discards dead letters.
+create type end_cause as enum (
+    'discarded',
+    'expired',  -- A receipt that this closes gets the outcome `expired`.
+    'canceled',  -- Unfinished deliveries are canceled. An attempt in flight is recorded, but not retried.
+    'erased'  -- Unfinished deliveries are discarded too, all with the reason `erased`. An attempt in flight is late.
 );
 
 create type outcome_class as enum (

@@ -20,13 +20,7 @@ begin
     update delivery_attempts a set snippet = null, reason = null, response_headers = null
     where a.delivery_id = any (p_deliveries) and a.outcome_class <> 'deferred'
       and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
-    -- An ordering key moves on, but not while a request for the erased event may be in flight. A pull consumer's
-    -- lease can last for hours, and holds nothing. Its endpoint has no URL.
-    insert into order_marks (tenant, endpoint_id, order_key, held_until, held_by)
-    select d.tenant, d.endpoint_id, d.order_key,
-           (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.url <> ''), d.id
-    from deliveries d
-    where d.id = any (p_deliveries) and d.order_key is not null;
+    perform hold_order_keys(p_deliveries);
     update deliveries d
     set last_error = null, order_key = null, success_snippet = null, success_headers = null,
         -- See precedes_forgotten. A second erasure changes neither.

@@ -35,16 +35,7 @@ begin
     waiting := array(select distinct u.receipt_id from unfinished_deliveries(locked) u where p_may_wait and u.is_awaited);
     select count(*), array_agg(u.id) filter (where u.receipt_id = any (waiting)) into discarded, unwanted
     from unfinished_deliveries(locked) u where not (p_may_wait and u.is_awaited);
-    -- These receipts stay open for their awaited deliveries.
-    with ended as (
-        update deliveries d
-        set status = 'dead', dead_reason = 'erased', dead_at = coalesce(d.dead_at, now()), discarded_at = now()
-        where d.id = any (unwanted)
-        returning d.receipt_id
-    )
-    update receipts r set discarded = r.discarded + g.discards
-    from (select x.receipt_id, count(*)::integer as discards from ended x group by x.receipt_id) g
-    where r.id = any (waiting) and r.id = g.receipt_id;
+    perform end_deliveries(unwanted, '{}', 'erased');  -- Their receipts stay open for the awaited deliveries.
     select e.erased, e.closed into erased, closed
     from erase_events(array(select unnest(locked) except select unnest(waiting))) e;
     kept := cardinality(unchanged) + cardinality(waiting);

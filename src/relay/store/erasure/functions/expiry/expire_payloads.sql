@@ -50,13 +50,7 @@ end $$;
 create or replace function expire_skipped(p_receipts uuid[]) returns void language plpgsql strict as $$
 declare
     delivery_ids constant uuid[] := deliveries_of(p_receipts);
-    receipt_ids uuid[];
+    skipped constant uuid[] := array(select d.id from deliveries d where d.id = any (delivery_ids) and is_skipped(d) is true);
 begin
-    with expired as (
-        update deliveries d set discarded_at = now()
-        where d.id = any (delivery_ids) and (d.discarded_at is null and is_skipped(d)) is true
-        returning d.receipt_id
-    )
-    select array_agg(x.receipt_id) into receipt_ids from expired x;
-    perform count_expired(receipt_ids);
+    perform end_deliveries(skipped, '{}', 'expired');
 end $$;

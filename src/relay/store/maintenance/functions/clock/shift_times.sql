@@ -60,6 +60,7 @@ language sql immutable as $$
         ('recovery_tasks',     'id',            '{next_step_at}', null),
         ('order_changes',      'id',            '{next_step_at}', null),
         ('skip_conversions',   'id',            '{next_step_at}', null),
+        ('endpoints',          'id',            '{canceling_due_at}', null),
         ('order_marks',        'id',            '{held_until}', null),
         ('deliveries', 'endpoint_id, id', '{
             claimed_at, generation_started_at, received_at, redriven_at}', jsonb_build_object(
