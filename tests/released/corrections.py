@@ -8,6 +8,10 @@ BREAKS = {
     "`--endpoint`, `--state` and `--status`": [
         f"command_options: relay events *cancel {flag}*" for flag in ("--endpoint", "--consumer", "--state", "--status")
     ],
+    "`relay events resend --status failed`": [
+        "command_options: relay *resend --status choice failed",
+        "command_output: relay events resend --status failed *",
+    ],
     "`skipped_while_disabled`": ["openapi: * enum skipped_while_disabled"],
     "`skipped_endpoint`": [
         "openapi: * $.skipped_endpoint*",

@@ -91,7 +91,7 @@ _STATES = {
         operator="Relay could not complete an attempt.",
         customer="We stopped trying after repeated errors on our side."),
     "event_missing": Cause("Event no longer stored", None,
-        operator="The event was missing from the journal.",
+        operator="The journal does not have the event.",
         customer="We no longer have this event, so we cannot send it."),
     "endpoint_disabled": Cause("Endpoint disabled", Remedy.RECOVER,
         operator="The endpoint was disabled.",

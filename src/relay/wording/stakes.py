@@ -213,7 +213,7 @@ def _resuming(resume: Resume) -> Iterator[Stake]:
     if scheduled := backlog.scheduled:
         yield Stake("still_scheduled", f"{scheduled.of('scheduled event')} will wait until due.", scheduled, False)
     if missing := backlog.missing:
-        text = f"It is missing {missing.of('failed or skipped event')}"
+        text = f"It has {missing.of('missing event')}"
         if resume.recovers:
             text += ". Relay first sends those from this outage, in order. A recovery sends any older ones."
         elif resume.is_ordered:
@@ -273,7 +273,7 @@ def _deleting(backlog: Backlog) -> Iterator[Stake]:
     if waiting := backlog.waiting:
         yield Stake("failed", f"{waiting.of('waiting event')} will fail, and never reach this endpoint.", waiting)
     if missing := backlog.missing:
-        yield Stake("abandoned", f"{missing.of('failed or skipped event')} can never be resent to it.", missing)
+        yield Stake("abandoned", f"{missing.of('missing event')} can never be resent to it.", missing)
     yield Stake("final", "The endpoint will get no more events. You cannot undo this.", is_warning=False)
 
 

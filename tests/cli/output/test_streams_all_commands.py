@@ -368,7 +368,7 @@ WRITE_COMMANDS = [
     f"deliveries send-now {DELIVERY_ID}",
     "dlq discard --yes",
     f"events resend {RECEIPT_ID}",
-    "events resend --status failed --yes",
+    "events resend --state dead --yes",
     "event-types update invoice.paid --archived",
     "customers create Acme",
     f"customers update {TENANT_ID} --name Acme",

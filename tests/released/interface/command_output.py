@@ -248,7 +248,7 @@ def _event_commands(cli: _Recorder) -> None:
     cli.run("events show {receipt}", receipt=receipt)
     cli.run("deliveries list --endpoint resent")
     cli.run("deliveries show {delivery}", delivery=delivery)
-    cli.run("events resend --status failed --endpoint resent --dry-run")
+    cli.run("events resend --state dead --endpoint resent --dry-run")
     cli.run("events resend --status all --endpoint resent --since 1h --dry-run")
     relay.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     cli.run("events resend {receipt}", receipt=receipt)

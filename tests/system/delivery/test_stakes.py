@@ -14,7 +14,7 @@ from tests.support.installation import UNLIMITED, add_endpoint, api, eventually
 DEADLINE = 60.0
 HOUR = 3600
 DAY = 24 * HOUR
-STATED = re.compile(r"(\d+) (?:undelivered|waiting|scheduled|failed or skipped) event")
+STATED = re.compile(r"(\d+) (?:undelivered|waiting|scheduled|missing) event")
 KINDS = ("drop", "keep", "drop", "drop", "keep")
 SLOW_RETRY = {"retry": {"max_attempts": 5, "base_seconds": DAY, "max_seconds": DAY, "window_seconds": 7 * DAY}}
 SLOWEST = {"rate_per_second": 0.001, "burst": 1}

@@ -17,7 +17,7 @@ def restore_document(restore: Restore) -> dict[str, str | int]:
 
 def describe_restore(restore: Restore) -> str:
     since, until = timestamps.write(restore.since), timestamps.write(restore.until)
-    return f"events accepted from {since} to {until} may be missing; positions resumed at {restore.resumed_at}"
+    return f"events accepted from {since} to {until} may be lost; positions resumed at {restore.resumed_at}"
 
 
 def show_restore(streams: Streams, restore: Restore, **fields: object) -> None:

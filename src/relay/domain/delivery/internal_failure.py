@@ -24,7 +24,7 @@ MIN_CUT_SHORT_TRIES = 5
 MAX_LOST_RESULTS = 3
 """A delivery's last attempt is repeated if its result is lost, until this many results in a row have been lost."""
 
-EVENT_MISSING = "the event is missing from the journal; its row was deleted, or its partition was detached or dropped"
+EVENT_MISSING = "the journal does not have the event; its row was deleted, or its partition was detached or dropped"
 
 
 def next_delay(policy: RetryPolicy, earlier_failures: int) -> float | None:

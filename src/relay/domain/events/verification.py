@@ -48,7 +48,7 @@ class ViolationKind(StrEnum):
 
 VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.MISSING_POSITION: (
-        "a gap in the journal: a sequence number was assigned, but its event is missing and retention did not delete it"
+        "a gap in the journal: a sequence number was assigned, but its event is gone and retention did not delete it"
     ),
     ViolationKind.DUPLICATE_POSITION: "a journal position that is used by more than one event",
     ViolationKind.STRAY_POSITION: (
@@ -63,7 +63,7 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ),
     ViolationKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
     ViolationKind.RECEIPT_WITHOUT_EVENT: (
-        "a receipt whose event is missing, although retention has not deleted any events from that date"
+        "a receipt whose event is gone, although retention has not deleted any events from that date"
     ),
     ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, date, event type or event ID does not match its event",
     ViolationKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
@@ -94,7 +94,7 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.LEFTOVER_DELIVERY: (
         "a delivery whose event was deleted by retention, but which is still pending or was not cleaned up within a day"
     ),
-    ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
+    ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is gone or belongs to another source",
 }
 
 

@@ -27,7 +27,7 @@ class EventsToDismiss(RequestModel):
 
     model_config = request_config({"failed": True}, nullable=("until",))
 
-    failed: bool = Field(False, strict=True, description="Also dismiss the missing events that failed.")
+    failed: bool = Field(False, strict=True, description="Also dismiss the other missing events.")
     until: TimestampInput | None = Field(None, description="Only those that were skipped or failed before this time.")
 
 

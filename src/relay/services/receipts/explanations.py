@@ -182,7 +182,7 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
         test_step = "Recoveries skip this test. To try again, resend it."
         return Finding(code, test_step if is_failed_test else causes.cause(code).operator)
     if delivery.endpoint_removed:
-        remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
+        remedy = "Its endpoint was removed. Resend the event to any replacement, then discard it."
     elif reason is DeadReason.SOURCE_CHANGED:
         remedy = "If you need the event, resend it to an endpoint without `sign_as_vendor`. Then discard it."
     elif reason is DeadReason.ENDPOINT_DISABLED:
@@ -223,7 +223,7 @@ def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> Findin
 def _waiting_for_order(delivery: DeliveryView, facts: DeliveryEvidence, deliver_at: datetime | None) -> Finding | None:
     """Explain a delivery that waits because its endpoint receives events in order, or return None."""
     if facts.awaits_recovery and facts.has_dispatcher:
-        return Finding(Code.ORDER, "A recovery is queuing the endpoint's missed events.")
+        return Finding(Code.ORDER, "A recovery is queuing the endpoint's missing events.")
     if delivery.awaited is None:
         return None
     if facts.awaits_dead_letter:

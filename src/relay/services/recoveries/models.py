@@ -37,7 +37,7 @@ class RecoveryNew(RequestModel):
 
     since: TimestampInput | None = Field(
         None,
-        description="Recover only the missing events that failed or were skipped from this time on. Default: all.",
+        description="Recover only the missing events that failed from this time on. Default: all.",
     )
     endpoint: Reference | None = Field(
         None, description="Recover only the endpoint with this id or name, even if its receiver disabled it."
@@ -81,7 +81,7 @@ class RecoveryShown(ResponseModel):
     dry_run: bool
     count: int = Field(description="The number of events queued so far: `redriven` plus `replayed`.")
     oldest_event_at: Timestamp | None = Field(None, description="When the oldest queued event arrived.")
-    redriven: int = Field(description="Missing events, which had failed or were skipped.")
+    redriven: int = Field(description="Missing events, including skipped ones.")
     replayed: int = Field(description="Events from `missing_since` on that had never been queued.")
     retries: int = Field(0, description="Waiting retries that were restarted. They are not part of `count`.")
     left_alone: dict[str, int] = Field(

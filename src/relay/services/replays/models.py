@@ -35,8 +35,8 @@ class ReplayNew(RequestModel):
     types: Patterns | None = Field(None, description="Resend only these types or patterns. Default: all.")
     mode: ReplayMode = Field(
         description=(
-            "`missing` sends the events that were never queued for this endpoint, or were skipped. `failed` resends "
-            "the deliveries that are dead or waiting for a retry. `all` does both, and repeats successful ones."
+            "`missing` sends the events that were never sent to this endpoint. `failed` resends the deliveries that "
+            "are dead, discarded or waiting for a retry. `all` does both, and repeats successful ones."
         )
     )
     dry_run: bool = Field(False, strict=True, description="Count the events without sending them.")

@@ -164,7 +164,7 @@ class RedriveTransaction:
         if locked["removed"]:
             raise NotRedrivable("the delivery's endpoint was removed")
         if not locked["has_event"]:
-            raise NotRedrivable("the event is missing from the journal; restore it first, or discard the delivery")
+            raise NotRedrivable("the journal does not have the event; restore it first, or discard the delivery")
         if not locked["may_receive"]:
             raise NotRedrivable(OTHER_SOURCE)
         redriven = await self._redrive([delivery], "any")

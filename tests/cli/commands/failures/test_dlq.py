@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 
 import httpx
 import pytest
 
 from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.support.doc_blocks import block
 from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.messages import numbers
 
@@ -84,6 +86,17 @@ def test_dead_letters_are_listed_counted_and_redriven(relay: Service, shell: She
     }
     assert shell.run_json("events", "show", receipts[2], "--watch")["outcome"] == "delivered_after_redrive"
     assert shell.run_json("dlq", "list", *only) == []
+
+
+def test_documented_resends_deliver_the_dead_letters(relay: Service, shell: Shell) -> None:
+    endpoint = add_failing_endpoint(relay, shell, "crm")
+    receipts = [send_dead_letter(shell, "crm") for _ in range(2)]
+    fix_endpoint(relay, endpoint)
+    example = block("docs/guides/recovery.md", "relay events list --state dead").text
+    for line in example.replace("rcp_…", receipts[0]).splitlines():
+        shell.run_json(*shlex.split(line)[1:])
+    for receipt in receipts:
+        assert shell.run_json("events", "show", receipt, "--watch")["outcome"] == "delivered_after_redrive"
 
 
 def test_discard_removes_letters_and_closes_receipts(relay: Service, shell: Shell) -> None:

@@ -125,16 +125,16 @@ def test_a_set_is_resent_across_customers(organization, send):
     def count(*options):
         return organization.run_json("events", "resend", *options)["count"]
 
-    assert count("--status", "failed", "--dry-run", "--limit", "1") == count("--endpoint", endpoint, "--dry-run") == 1
+    assert count("--state", "dead", "--dry-run", "--limit", "1") == count("--endpoint", endpoint, "--dry-run") == 1
     assert count("--status", "all", "--endpoint", endpoint, "--since", "1h", "--dry-run") == 1
-    assert organization.run_json("events", "resend", "--status", "failed", "--dry-run")["tenants"] == {ada: 1, bob: 1}
-    for status in ("all", "failed"):
-        chosen = ("events", "resend", "--status", status, "--since", "1h")
+    assert organization.run_json("events", "resend", "--state", "dead", "--dry-run")["tenants"] == {ada: 1, bob: 1}
+    for option, value in (("--status", "all"), ("--state", "dead")):
+        chosen = ("events", "resend", option, value, "--since", "1h")
         ambiguous = organization.run(*chosen, "--endpoint", "hooks")
         assert (ambiguous.returncode, endpoint in only_line(ambiguous.stderr)) == (1, True)
         assert [organization.run(*chosen, "--endpoint", each).returncode for each in ("typo", "")] == [
             1,
-            2 if status == "all" else 1,
+            2 if value == "all" else 1,
         ]
     declined = run_on_terminal(
         organization, "events", "resend", "--status", "all", "--since", "1h", "--endpoint", endpoint, typed=b"n\n"
@@ -142,7 +142,7 @@ def test_a_set_is_resent_across_customers(organization, send):
     assert ada in declined
     replays = organization.run_json("admin", "replays", "list", endpoint, "--customer", ada)
     assert [each["dry_run"] for each in replays] == [True]
-    counted = organization.run("events", "resend", "--status", "failed", "--dry-run", "--text")
+    counted = organization.run("events", "resend", "--state", "dead", "--dry-run", "--text")
     assert "relay recover" in only_line(counted.stderr)
     listed = organization.run_json(
         "events", "resend", "--status", "listed", "--endpoint", endpoint, "--since", "1h", "--dry-run"
@@ -152,7 +152,7 @@ def test_a_set_is_resent_across_customers(organization, send):
     for state, expected in (("dead", 1), ("retrying", 0)):
         assert len(organization.run_json("deliveries", "list", "--endpoint", endpoint, "--state", state)) == expected
     assert organization.run("events", "resend", "--state", "retrying").returncode == 2
-    assert count("--status", "failed") == 2
+    assert count("--state", "dead") == 2
 
 
 def test_a_resend_across_customers_warns_as_for_one(organization, send):
@@ -184,7 +184,7 @@ def test_an_operator_that_names_a_customer_stays_in_that_customer():
         return 200, {"data": [{"id": "acct_saas"}] if "organization" in call.path else [], "next_cursor": None}
 
     with scripted(respond) as api:
-        line = "events resend --status failed --customer acct_ada --dry-run"
+        line = "events resend --state dead --customer acct_ada --dry-run"
         assert Shell(RELAY_URL=api.url).run_json(*line.split())["count"] == 1
     assert {call.tenant for call in api.calls} == {"acct_ada"}
 
@@ -299,6 +299,12 @@ def test_whole_matches_are_listed_before_newer_partial_ones(organization):
     assert [each["receipt_id"] for each in organization.run_json(*search)] == [partial, whole]
     shown = run_on_terminal(organization, *search)
     assert shown.index(whole) < shown.index("Partial") < shown.index(partial)
+
+
+def test_status_failed_is_refused_with_its_alternatives(offline):
+    refused = offline.run("events", "resend", "--status", "failed")
+    error = only_line(refused.stderr)
+    assert (refused.returncode, "--state dead" in error, "relay recover" in error) == (2, True, True)
 
 
 def test_a_resend_without_an_endpoint_names_the_commands_that_cover_all(offline):

@@ -38,12 +38,12 @@ _FLAGS = {"since": "--since", "endpoint": "--endpoint", "missing_since": "--miss
     fields=_FLAGS,
     reach=Reach.NAMED,
 )
-@click.option("--since", type=TIMESTAMP, help=f"Leave out what failed or was skipped before this: {TIME_FORMATS}.")
+@click.option("--since", type=TIMESTAMP, help=f"Leave out what failed before this: {TIME_FORMATS}.")
 @click.option("--endpoint", metavar="ID|NAME", help="Recover only this endpoint, even if its receiver disabled it.")
 @click.option(
     "--missing-since",
     type=TIMESTAMP,
-    help="With --endpoint, also send the events from this time on that it missed while unsubscribed or turned off.",
+    help="With --endpoint, also send the events from this time on that passed while it was unsubscribed or off.",
 )
 @click.option("--dry-run", is_flag=True, help="Count without changing anything.")
 @click.option("--yes", is_flag=True, help="Without --since, do not ask first.")

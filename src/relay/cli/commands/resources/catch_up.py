@@ -104,7 +104,7 @@ def command(  # noqa: PLR0913 - one argument per option
     """Have GitHub redeliver the events that did not reach Relay.
 
     GitHub never retries, so run this after an outage, or from a timer. It is safe to repeat, and a read key is enough.
-    It requests one event a second, oldest first, and exits with 1 if any event is still missing.
+    It requests one event a second, oldest first, and exits with 1 if any event has still not arrived.
     """
     path = _hooks_path(repo, org, app_id)
     start = _start(since, after_restore)

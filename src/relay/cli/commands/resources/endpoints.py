@@ -153,7 +153,7 @@ _add_state_command("resume", "active", "Resume deliveries to a paused or disable
 
 @api_command(command, "dismiss", "relay endpoints dismiss ledger")
 @endpoint_argument
-@click.option("--failed", is_flag=True, help="Also discard its missing events that failed.")
+@click.option("--failed", is_flag=True, help="Also discard its other missing events.")
 def dismiss(relay: ApiClient, streams: Streams, endpoint: str, failed: bool) -> None:
     """Discard the events that an endpoint has skipped, so that no recovery sends them."""
     path = endpoint_path(relay, endpoint)

@@ -116,7 +116,7 @@ def write_unrouted(reader: Reader, item: Item, types: Sequence[str], events: int
 def write_producers(reader: Reader, item: Item, producers: Sequence[FailingProducer]) -> Notice:
     """Write the notice about producers whose events keep failing. If there are none, say that the problem ended."""
     if not producers:
-        text = "No event has failed for a while. Check that the producers have sent the failed events again."
+        text = "No event has failed for a while. Check that the producers have sent any rejected events again."
         headline = "Producers' events no longer fail"
         if item.finding.key == Topic.EXPIRED_KEYS:
             headline = "Producers no longer use an expired key"

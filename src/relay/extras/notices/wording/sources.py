@@ -135,7 +135,7 @@ def _rejection_advice(reader: Reader, item: Item, source: WatchedSource) -> str:
     elif sends_unsigned(source):
         advice = "Set the secret at the vendor, and then redeliver the events from there."
     else:
-        advice = "Relay has no rejected requests to retry. If events are missing, resend them from the vendor."
+        advice = "Relay has no rejected requests to retry. If events never arrived, resend them from the vendor."
     if is_open and not reader.is_customer:
         return f"You can change a source's secret and options on its page. {advice}"
     return advice
