@@ -11,7 +11,6 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import httpx
 import pytest
 
-from relay_client import Relay
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import all_blocks
 from tests.support.installation import START_SECONDS
@@ -22,30 +21,27 @@ __all__ = ["environment"]
 pytestmark = pytest.mark.requires_tool("jq")
 
 GUIDE = "docs/guides/change-a-payload.md"
-STEPS = (
-    *("compatible", "label", "label_program", "pin", "schema", "both", "both_program", "unchanged"),
-    *("default", "join", "leave", "list", "forgotten"),
-)
+STEPS = ("label", "pin", "document", "both", "unchanged", "default", "join", "leave", "list", "forgotten")
 OLD_CHANNEL, NEW_CHANNEL = "2026-03-01", "2027-01-15"
 FILES = {"old.json": "amount", "new.json": "total", "sent.json": "email"}
 OLD, NEW = {"amount", "email"}, {"total", "email"}
 PAID = 'relay send invoice.paid old.json --customer "$CUSTOMER" --key "$ID"'
 SENT = 'relay send invoice.sent sent.json --customer "$CUSTOMER" --key "$ID"'
 MOVER, BROKEN, NEWCOMER = "cus_0", "cus_1", "cus_new"
+PORTAL_PATHS = ("event-types/invoice.paid", "openapi.json")
 EXPECTED_WARNINGS = {
     "pin": "To apply the new default, run",
-    "schema": "can break receivers: `(amount|note)` was removed",
     "default": "Keep publishing to those channels",
     "leave": "main would no longer get",
 }
-"""The guide follows or explains the first three. The reader ignores only the last."""
+"""The guide follows or explains the first two. The reader ignores only the last."""
 
 
 class StrictReceiver(BaseHTTPRequestHandler):
     def do_POST(self):
         acme, customer = self.server, self.path[1:]
         event = json.loads(self.rfile.read(int(self.headers["content-length"])))
-        (shape,) = event.keys() - {"id", "note"}
+        (shape,) = event.keys() - {"id"}
         if shape not in acme.shapes[customer]:
             status = 400
             acme.rejected.append((customer, event))
@@ -68,7 +64,7 @@ class Acme(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), StrictReceiver)
         self.http, self.directory, self.environment = http, directory, environment
         self.steps = dict(zip(STEPS, (each.text for each in all_blocks() if each.page == GUIDE), strict=True))
-        self.producer, self.optional, self.rounds, self.traffic = (PAID, SENT), {}, 0, None
+        self.producer, self.rounds, self.traffic = (PAID, SENT), 0, None
         self.shapes, self.endpoints, self.outages = {}, {}, {}
         self.sent, self.accepted, self.rejected = [], [], []
         self.stopped, self.warnings = threading.Event(), {}
@@ -98,12 +94,18 @@ class Acme(ThreadingHTTPServer):
             self.warnings[step] = warnings
         return done.stdout
 
-    def run_program(self, step):
-        names = {}
-        exec(self.steps[step], names)  # noqa: S102 - the guide's own code
-        with Relay(self.environment["RELAY_URL"], self.environment["RELAY_API_KEY"]) as relay:
-            names["publish_paid"](relay, MOVER, step, 1)
-        self.sent.append((MOVER, step))
+    def describe(self, file, field):
+        schema = {"required": ["id", field], "properties": {"id": {"type": "string"}, field: {"type": "integer"}}}
+        body = {"content": {"application/json": {"schema": schema, "example": {"id": "example", field: 1}}}}
+        document = {"openapi": "3.1.0", "webhooks": {"invoice.paid": {"post": {"requestBody": body}}}}
+        (self.directory / file).write_text(json.dumps(document))
+
+    def documented_shapes(self, customer):
+        """Return the shapes in the customer's catalog page and in its download."""
+        token = self.call("POST", f"tenants/{customer}/portal-sessions")["token"]
+        portal, headers = f"{self.environment['RELAY_URL']}/portal/acct_acme", {"authorization": f"Bearer {token}"}
+        texts = (self.http.get(f"{portal}/{path}", headers=headers).text for path in PORTAL_PATHS)
+        return [set(re.findall(r"\b(amount|total)\b", text)) for text in texts]
 
     def run_send(self, step):
         for name, shape in FILES.items():
@@ -117,11 +119,9 @@ class Acme(ThreadingHTTPServer):
         _, _, event_type, file, *words = shlex.split(command.replace("$ID", business_id))
         flags = dict(zip(words[::2], words[1::2], strict=True))
         headers = {"relay-tenant": customer, "relay-event-type": event_type, "idempotency-key": flags["--key"]}
-        if "--schema" in flags:
-            headers["relay-schema"] = flags["--schema"]
         if "--channel" in flags:
             headers["relay-channels"] = ",".join(re.findall(r"--channel (\S+)", command))
-        payload = {"id": business_id, FILES[file]: 1, **self.optional}
+        payload = {"id": business_id, FILES[file]: 1}
         self.http.post("events", json=payload, headers=headers).raise_for_status()
 
     def send_events(self):
@@ -159,21 +159,27 @@ class Acme(ThreadingHTTPServer):
 
 async def introduce_new(acme):
     await acme.whole_round()
-    acme.run("compatible")
-    acme.optional = {"note": "Thanks"}
+    acme.describe("openapi.json", "amount")
+    acme.describe("openapi-2027-01-15.json", "total")
     assert acme.still_on_old() == set(acme.shapes)
-    acme.producer = acme.run_send("label"), f"{SENT} --channel {OLD_CHANNEL}"
-    acme.run_program("label_program")
+    acme.producer = acme.run_send("label").splitlines()[1], f"{SENT} --channel {OLD_CHANNEL}"
     await acme.whole_round()
     acme.run("pin")
     acme.outages[BROKEN] = 503
-    acme.run("schema")
+    acme.run("document")
     acme.producer = acme.run_send("both"), acme.run_send("unchanged")
-    acme.run_program("both_program")
     await acme.whole_round()
     acme.outages[BROKEN] = 410
     acme.run("default")
     acme.sign_up(NEWCOMER, NEW)
+
+
+async def read_documentation(acme):
+    for customer, shape in ((MOVER, "amount"), (NEWCOMER, "total")):
+        assert acme.documented_shapes(customer) == [{shape}] * len(PORTAL_PATHS)
+        acme.call("POST", f"endpoints/{acme.endpoints[customer]['id']}/test", customer, type="invoice.paid")
+        acme.sent.append((customer, "example"))
+        await until(lambda test=(customer, "example", shape): acme.rejected or test in acme.accepted, "the test event")
 
 
 async def move_and_recover(acme):
@@ -220,13 +226,13 @@ async def test_nobody_misses_an_event_or_gets_another_version(count, tmp_path, e
         Acme(http, tmp_path, environment) as acme,
         ThreadPoolExecutor() as threads,
     ):
-        acme.call("PUT", "schemas/invoice.paid/v1", required=["id", "amount"])
         for number in range(count):
             acme.sign_up(f"cus_{number}", OLD)
         threads.submit(acme.serve_forever, 0.05)
         acme.traffic = threads.submit(acme.send_events)
         try:
             await introduce_new(acme)
+            await read_documentation(acme)
             await move_and_recover(acme)
             await retire_old(acme)
             acme.stopped.set()

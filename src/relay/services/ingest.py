@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Collection
 from uuid import UUID
 
 import msgspec
@@ -52,7 +53,7 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
     if event_type is not None:
         # If the endpoint signs with a vendor's secret, the caller must be allowed to use that secret.
         await require_control(ctx, endpoint, "send it an example")
-        example = await find_example(ctx, event_type)
+        example = await find_example(ctx, event_type, endpoint.config.channels)
         if example is None:
             raise invalid_field("type", "The event catalog has no example for this type. Add one first.")
         return await publish_test(ctx, NewEvent(event_type, example), endpoint)
@@ -66,19 +67,20 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
     return await publish_test(ctx, event, endpoint)
 
 
-async def find_example(ctx: Context, event_type: str) -> bytes | None:
+async def find_example(ctx: Context, event_type: str, channels: Collection[str]) -> bytes | None:
     found = await find_event_type(ctx, event_type)
     if found is None:
         return None
-    (example,) = await find_examples(ctx, [found])
+    (example,) = await find_examples(ctx, [found.in_channels(channels)])
     return None if example is None else msgspec.json.encode(example)
 
 
 @query(Scope.ADMIN, Scope.SUPPORT, portal=True)
-async def version_warnings(ctx: Context, endpoint_id: UUID) -> list[str]:
-    """Warn if the endpoint has channels, because a catalog example may not be the payload version that it expects."""
-    endpoint = await load_endpoint(ctx, endpoint_id)
-    return [OTHER_VERSION] if endpoint.config.channels else []
+async def version_warnings(ctx: Context, endpoint_id: UUID, event_type: str) -> list[str]:
+    """Warn if the type documents none of the endpoint's channels, so that its example may be another version."""
+    channels = (await load_endpoint(ctx, endpoint_id)).config.channels
+    found = await find_event_type(ctx, event_type) if channels else None
+    return [OTHER_VERSION] if found and found.in_channels(channels).channel is None else []
 
 
 async def publish_test(ctx: Context, event: NewEvent, endpoint: Endpoint) -> Idempotent[EventAccepted]:

@@ -1,6 +1,6 @@
-"""The warning about sending a type's catalog example to an endpoint that has channels."""
+"""The warning about sending a type's catalog example to an endpoint whose channels the type does not document."""
 
 OTHER_VERSION = (
-    "This endpoint has channels, but an event type has only one example. If the channels are payload versions, "
-    "the example may have another version's shape, and a correct receiver may reject it."
+    "If this endpoint's channels are payload versions, a type that documents none of them may send another version's "
+    "example, which a correct receiver can reject."
 )

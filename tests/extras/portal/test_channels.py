@@ -1,5 +1,6 @@
 """A customer sees its events' channels, and edits its endpoint's."""
 
+import re
 from html import unescape
 
 from relay.wording.examples import OTHER_VERSION
@@ -79,3 +80,25 @@ async def test_sample_is_marked_on_its_pages(harness, organization):
     for event, is_marked in ((sample.json(), True), (await harness.post_event(), False)):
         for path in (f"events/{event['receipt_id']}", f"deliveries/{event['deliveries'][0]['id']}"):
             assert bool((await ada.open("GET", f"{BASE}/{path}")).texts("data-test")) is is_marked
+
+
+async def test_catalog_shows_the_endpoints_version_and_offers_the_others(harness, organization):
+    ada = await customer(organization, "ada")
+    organization.act_in()
+    channels = {OLD: {"example": {"amount": 1}}, NEW_CHANNEL: {"example": {"total": 1}}}
+    await harness.send("PATCH", "/v1/event-types/invoice.paid", {"channels": channels})
+    organization.act_in("ada")
+    for subscribed, query, field in (
+        ([OLD], "", "amount"),
+        ([OLD], f"?channel={NEW_CHANNEL}", "total"),
+        ([NEW_CHANNEL, OLD, "eu"], "", "total"),
+        (["eu"], "", None),
+    ):
+        await harness.send("PATCH", f"/v1/endpoints/{ada.ids['endpoints']}", {"channels": subscribed})
+        page = await ada.open("GET", f"{BASE}/event-types/invoice.paid{query}")
+        download = await ada.open("GET", f"{BASE}/openapi.json{query}")
+        for text in (page.text, download.text):
+            assert {"amount", "total"}.intersection(re.findall(r"\w+", text)) == {field} - {None}
+        assert len([link for link in page.values("href") if "invoice.paid?channel=" in link]) == 1 + (field is None)
+        endpoint_page = await ada.open("GET", f"{BASE}/endpoints/{{id}}")
+        assert (OTHER_VERSION in unescape(endpoint_page.text)) == (field is None)

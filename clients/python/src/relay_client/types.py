@@ -762,6 +762,13 @@ class SecretRotated(TypedDict):
     warnings: list[str]
 
 
+class ChannelDocsGiven(TypedDict):
+    description: NotRequired[str]
+    example: NotRequired[Any]
+    payload_schema: NotRequired[dict[str, Any] | None]
+    deprecated: NotRequired[bool]
+
+
 class EventTypeGiven(TypedDict):
     description: NotRequired[str]
     example: NotRequired[Any]
@@ -769,6 +776,14 @@ class EventTypeGiven(TypedDict):
     payload_schema: NotRequired[dict[str, Any] | None]
     deprecated: NotRequired[bool]
     feature_flags: NotRequired[list[str] | None]
+    channels: NotRequired[dict[str, ChannelDocsGiven | None]]
+
+
+class ChannelDocsShown(TypedDict):
+    description: str
+    example: Any
+    payload_schema: dict[str, Any] | None
+    deprecated: bool
 
 
 class EventTypeStored(TypedDict):
@@ -781,6 +796,7 @@ class EventTypeStored(TypedDict):
     payload_schema: dict[str, Any] | None
     deprecated: bool
     feature_flags: list[str]
+    channels: dict[str, ChannelDocsShown]
     warnings: NotRequired[list[str]]
 
 
@@ -794,6 +810,7 @@ class EventTypeShown(TypedDict):
     payload_schema: dict[str, Any] | None
     deprecated: bool
     feature_flags: list[str]
+    channels: dict[str, ChannelDocsShown]
 
 
 class ListEventTypesQuery(TypedDict):

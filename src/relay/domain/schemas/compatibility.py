@@ -6,7 +6,7 @@ unknown fields, and not to rely on limits such as `maxLength`. A part that is un
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -54,6 +54,14 @@ def breaking_warnings(name: str, old: bytes, new: bytes) -> list[str]:
     if len(changes) > _MAX_NAMED:
         warnings.append(f"In all, at least {len(changes):,} changes to {name} can break receivers.")
     return warnings
+
+
+def removal_warnings(name: str, entry: Mapping[str, object]) -> list[str]:
+    """Warn if a removed catalog entry describes a payload that its receivers still expect."""
+    is_retired = entry.get("archived") or entry.get("deprecated")
+    if is_retired or "payload_schema" not in entry:
+        return []
+    return [f"{name} can break receivers: the type was removed before it was deprecated."]
 
 
 class _Comparison:

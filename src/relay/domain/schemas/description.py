@@ -59,7 +59,7 @@ def payload_schema(entry_schemas: bytes | None) -> dict[str, Any] | None:
     return schema if isinstance(schema, dict) else None
 
 
-def with_payload_schema(entry_schemas: bytes | None, schema: dict[str, Any] | None) -> bytes | None:
+def with_payload_schema(entry_schemas: bytes | None, schema: dict[str, Any] | msgspec.Raw | None) -> bytes | None:
     """Replace the newest of an entry's schemas. None removes them all."""
     schemas = decode_exact(entry_schemas or "{}")
     return None if schema is None else msgspec.json.encode(schemas | {_newest(schemas): schema})

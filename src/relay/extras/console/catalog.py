@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Collection
 
 from relay.domain.egress.masking import MASK
 from relay.extras.console.requests import PageVisit
@@ -23,12 +24,12 @@ MAX_PAGES = 5
 _MAX_LABEL_LENGTH = 200
 
 
-async def current_types(visit: PageVisit) -> list[EventTypeShown]:
-    """Return the catalog's event types, except archived ones."""
+async def current_types(visit: PageVisit, channels: Collection[str] = ()) -> list[EventTypeShown]:
+    """Return the catalog's event types for `channels`, except archived ones."""
     choices: list[EventTypeShown] = []
     cursor = None
     for _ in range(MAX_PAGES):
-        page = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
+        page = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor), channels)
         choices += [entry for entry in page.data if not entry.archived]
         cursor = page.next_cursor
         if cursor is None:

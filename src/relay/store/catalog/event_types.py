@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 
 import asyncpg
 
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.events.routing import MAX_EVENT_TYPES
-from relay.domain.schemas.description import Payload, describe, describing_schema
+from relay.domain.schemas.channel_docs import ChannelDocs, choose_channel, read_docs
+from relay.domain.schemas.description import Payload, describe, describing_schema, with_payload_schema
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db.calls import Connection, on, read_row
@@ -27,7 +28,8 @@ class CatalogEntry:
     """The description of an event type. `example` is a payload as JSON text.
 
     `schemas` is a JSON object of JSON Schemas by version, which are never enforced. A type with `feature_flags` is
-    hidden from portal sessions without one of them. Only the Svix-compatible API sets `group_name`.
+    hidden from portal sessions without one of them. Only the Svix-compatible API sets `group_name`. `channels` has the
+    documentation of each payload version, as JSON text.
     """
 
     description: str = ""
@@ -37,10 +39,11 @@ class CatalogEntry:
     schemas: bytes | None = None
     feature_flags: Sequence[str] = ()
     group_name: str | None = None
+    channels: bytes | None = None
 
     @property
     def size(self) -> int:
-        return len(self.description) + len(self.example or b"") + len(self.schemas or b"")
+        return len(self.description) + len(self.example or b"") + len(self.schemas or b"") + len(self.channels or b"")
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +65,22 @@ class EventType:
     numbers: tuple[int, ...]
     has_entry: bool = True
     enforced_schema: bytes | None = None  # The newest version.
+    channel: str | None = None  # The channel whose payload it describes, after `in_channels`.
+
+    def in_channels(self, channels: Collection[str]) -> EventType:
+        """Return the type as an endpoint with these channels gets it."""
+        documented = read_docs(self.entry.channels)
+        if not documented:
+            return self
+        channel = choose_channel(documented, channels)
+        docs = ChannelDocs() if channel is None else documented[channel]
+        description = docs.description or self.entry.description or documented[max(documented)].description
+        entry = replace(self.entry, description=description, deprecated=docs.deprecated or self.entry.deprecated)
+        if not docs.has_payload:
+            return replace(self, entry=entry)
+        schemas = with_payload_schema(None, docs.payload_schema or None)
+        entry = replace(entry, example=bytes(docs.example) or None, schemas=schemas)
+        return EventType(self.type, entry, numbers=(), channel=channel)
 
     def schema(self) -> object:
         """Return the schema that every page and export uses, or None."""

@@ -30,26 +30,27 @@ where not exists (
 );
 
 -- name: put_event_type
--- parameters: tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name, max_types
+-- parameters: tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name, channels, max_types
 -- index: event_types_pkey
 -- Create or replace an event type's catalog entry.
 -- Return no row if a new type would exceed the limit.
-insert into event_types as c (tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name)
-select $tenant, $type, $description, $example, $archived, $deprecated, $schemas, $feature_flags, $group_name
+insert into event_types as c (tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name,
+                              channels)
+select $tenant, $type, $description, $example, $archived, $deprecated, $schemas, $feature_flags, $group_name, $channels
 where (select count(*) from event_types o where o.tenant = $tenant and o.type <> $type) < $max_types::integer
 on conflict (tenant, type) do update
     set description = excluded.description, example = excluded.example, archived = excluded.archived,
         deprecated = excluded.deprecated, schemas = excluded.schemas, feature_flags = excluded.feature_flags,
-        group_name = excluded.group_name, updated_at = now()
+        group_name = excluded.group_name, channels = excluded.channels, updated_at = now()
 returning c.*;
 
 -- name: list_catalog_ascending
 -- parameters: tenant, after_type, with_archived, feature_flags, with_schemas, limit
 -- index: event_types_pkey
--- Return a page of the event catalog, without examples.
+-- Return a page of the event catalog, without examples or channels.
 -- Null feature flags show every type.
 select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
-       c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas
+       c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas, null::bytea as channels
 from event_types c
 where c.tenant = $tenant and c.type > coalesce($after_type, '') and ($with_archived::boolean or not c.archived)
   and ($feature_flags::text[] is null or c.feature_flags = '{}' or c.feature_flags && $feature_flags)
@@ -61,7 +62,7 @@ order by c.type limit $limit;
 -- Like list_catalog_ascending, but in reverse.
 -- Every type sorts before a tilde.
 select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
-       c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas
+       c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas, null::bytea as channels
 from event_types c
 where c.tenant = $tenant and c.type < coalesce($before_type, '~') and ($with_archived::boolean or not c.archived)
   and ($feature_flags::text[] is null or c.feature_flags = '{}' or c.feature_flags && $feature_flags)
@@ -88,6 +89,7 @@ select s.type from schemas s where s.tenant = $catalog_owner and s.withdrawn_at 
 -- List the types that have a catalog entry or a schema, each with its active schema versions.
 select page.type, coalesce(c.description, '') as description, c.example, coalesce(c.archived, false) as archived,
        coalesce(c.feature_flags, '{}') as feature_flags, coalesce(c.deprecated, false) as deprecated, c.schemas,
+       c.channels,
        array(
            select s.version from schemas s
            -- A customer's own schemas for a type replace the inherited ones.

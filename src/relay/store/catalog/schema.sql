@@ -16,6 +16,7 @@ create table event_types (
     created_at timestamptz not null default now(),
     updated_at timestamptz not null default now(),
     svix_import jsonb,  -- See relay.store.svix.imports.
+    channels bytea,  -- The documentation of each payload version: see relay.domain.schemas.channel_docs.
     primary key (tenant, type)
 );
 

@@ -13,9 +13,13 @@ from tests.cli.conftest import Shell
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import block
 
-pytestmark = pytest.mark.requires_tool("bash", "jq")
+pytestmark = pytest.mark.requires_tool("bash", "git")
 
 PAGE = "docs/tutorials/build-an-application.md"
+MERGE = """
+git init -q && git add openapi.json && git -c user.name=CI -c user.email=ci@example.com commit -qm Describe
+git update-ref refs/remotes/origin/main HEAD
+"""
 
 
 def test_ci_catches_a_removed_field(relay, tmp_path):
@@ -38,10 +42,11 @@ def test_ci_catches_a_removed_field(relay, tmp_path):
 
     application = block(PAGE, "class InvoicePaid").text
     generate, apply = block(PAGE, "python -c").text.splitlines()
-    test, dry_run = block(PAGE, "python -m pytest").text.splitlines()
+    test, compare = block(PAGE, "python -m pytest").text.split("\n", 1)
+    compare = f"unset RELAY_URL RELAY_TENANT\n{compare}"
     (tmp_path / "billing.py").write_text(application)
     (tmp_path / "test_billing.py").write_text(block(PAGE, "import sqlite3").text)
-    for command in (generate, apply, test, dry_run, block(PAGE, "relay event-types export").text):
+    for command in (generate, apply, test, MERGE, compare, block(PAGE, "relay event-types export").text):
         run(command)
     exported = (tmp_path / "webhooks.openapi.json").read_text()
     assert list(json.loads(exported)["webhooks"]) == ["invoice.paid"]
@@ -52,4 +57,6 @@ def test_ci_catches_a_removed_field(relay, tmp_path):
     (tmp_path / "billing.py").write_text(application.replace("    total: Decimal", "    # total: Decimal"))
     assert '"total"' in run(test, code=1).stdout
     run(generate)
-    assert "total" in run(dry_run, code=1).stderr
+    assert "total" in run(compare, code=1).stdout
+
+    run(f"mv openapi.json openapi-2027-01-15.json && git checkout -q openapi.json && git add openapi-*.json\n{compare}")

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
+from urllib.parse import quote
 
 import click
 
@@ -30,7 +31,14 @@ from relay.domain.plurals import count_of
 from relay.wording.examples import OTHER_VERSION
 
 if TYPE_CHECKING:
-    from relay.api_responses import EndpointDismissed, EndpointHealthShown, EndpointShown, EventAccepted, SecretShown
+    from relay.api_responses import (
+        EndpointDismissed,
+        EndpointHealthShown,
+        EndpointShown,
+        EventAccepted,
+        EventTypeShown,
+        SecretShown,
+    )
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -176,7 +184,9 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
     with best_effort(streams):
         tested: EndpointShown = relay.call("GET", path)
         if event_type is not None and tested.get("channels"):
-            streams.warn(OTHER_VERSION)
+            entry: EventTypeShown = relay.call("GET", f"/v1/event-types/{quote(event_type, safe='')}")
+            if entry["channels"].keys().isdisjoint(tested["channels"]):
+                streams.warn(OTHER_VERSION)
         if tested.get("sign_as_vendor") and tested["source"]:
             instead = suggest("sources", "test", tested["source"])
             streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")

@@ -51,10 +51,16 @@ def insert_schemas(document: Document, directory: Path) -> None:
     if isinstance(schemas := document.value.get("schemas"), dict):
         for name in schemas:
             insert(schemas, "schemas", name)
-    if isinstance(entries := document.value.get("event_types"), dict):
-        for name, entry in entries.items():
-            if isinstance(entry, dict):
-                insert(entry, "event_types", name, "payload_schema")
+    for name, entry in _objects(document.value.get("event_types")):
+        insert(entry, "event_types", name, "payload_schema")
+        for channel, docs in _objects(entry.get("channels")):
+            insert(docs, "event_types", name, "channels", channel, "payload_schema")
+
+
+def _objects(mapping: object) -> list[tuple[str, dict[str, Any]]]:
+    """Return the members that are objects. The server rejects the others."""
+    members = mapping.items() if isinstance(mapping, dict) else ()
+    return [(name, member) for name, member in members if isinstance(member, dict)]
 
 
 def _decode_script(data: bytes) -> str:

@@ -10,15 +10,18 @@ against it.
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
+from typing import TypeVar
 
 import msgspec
 
 from relay.domain.events.exact_json import decode_exact
 from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.domain.schemas.bundling import is_export_of
-from relay.domain.schemas.compatibility import breaking_warnings
+from relay.domain.schemas.channel_docs import PlainDocs
+from relay.domain.schemas.compatibility import breaking_warnings, removal_warnings
 from relay.domain.schemas.description import Payload, describe, payload_schema, with_payload_schema
 from relay.domain.schemas.flagged_names import FlaggedNames
 from relay.domain.schemas.name import SchemaName, format_version
@@ -29,12 +32,20 @@ from relay.extras.config_files.size import MAX_CONFIG_BYTES
 from relay.services import event_types, schemas
 from relay.services.catalog_examples import validate_examples
 from relay.services.context import Context
-from relay.services.event_types import KEPT_FIELDS, EventTypeGiven
+from relay.services.event_types import (
+    KEPT_FIELDS,
+    ChannelDocsGiven,
+    EventTypeGiven,
+    documented_channels,
+    merge_channels,
+)
 from relay.services.parsing import parse_body
 from relay.store.catalog.event_types import CatalogEntry, EventTypeStore
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 from relay.wording.commands import Name, command_line
+
+_Docs = TypeVar("_Docs", EventTypeGiven, ChannelDocsGiven)
 
 _PAGE_SIZE = 100
 _MAX_SCHEMA_WARNINGS = 20
@@ -83,6 +94,7 @@ def _entry_fields(entry: CatalogEntry) -> Fields:
         "payload_schema": payload_schema(entry.schemas),
         "deprecated": entry.deprecated,
         "feature_flags": list(entry.feature_flags),
+        "channels": documented_channels(entry),
     }
     return _without_unset(fields)
 
@@ -105,10 +117,20 @@ def plan_type_removals(plan: Plan, catalog: Catalog, given: dict[str, Fields], *
         removed = catalog.entries.pop(name)
         if flagged and any(schema.type == name for schema in catalog.schemas):
             plan.reject(("event_types", name), event_types.REMOVAL_WOULD_REVEAL)
-        is_retired = removed["archived"] or "deprecated" in removed
-        if "payload_schema" in removed and not is_retired:
-            plan.warnings.append(f"{name} can break receivers: the type was removed before it was deprecated.")
+        plan.warnings += removal_warnings(name, removed)
+        _warn_of_removed_channels(plan, name, removed, kept={})
         plan.add("remove", ("event_types", name), partial(event_types.remove_event_type, name=name))
+
+
+def _warn_of_removed_channels(plan: Plan, name: str, old: Fields, kept: PlainDocs) -> None:
+    retirement = {"archived": old["archived"] or "deprecated" in old}
+    for channel, docs in old.get("channels", {}).items():
+        if channel not in kept:
+            plan.warnings += removal_warnings(_label(name, channel), docs | retirement)
+
+
+def _label(name: str, channel: str) -> str:
+    return f"{name} in channel {channel}"
 
 
 async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields]) -> None:
@@ -122,26 +144,45 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
     for name, entry in entries.items():
         async with plan.checking("event_types", name):
             names = FlaggedNames(flags, own_flags=flags[name])
-            to_store = await _hide_flagged_names(plan, name, entry, names) if has_flags else entry
+            to_store = await _hide_in_versions(plan, name, entry, names) if has_flags else entry
             await _plan_entry(plan, catalog, name, to_store, given[name])
     if len(catalog.entries) > MAX_EVENT_TYPES:
         plan.reject(("event_types",), f"A catalog can have at most {MAX_EVENT_TYPES:,} event types.")
 
 
 async def _read_entry(plan: Plan, catalog: Catalog, name: str, fields: Fields) -> EventTypeGiven:
-    """Return the whole entry that results from the file's fields."""
+    """Return the whole entry that results from the file's fields. It has only the file's channels."""
     event_types.check_name(name)
     old = catalog.entries.get(name, {})
-    defaults = EventTypeGiven().model_dump(exclude=set(KEPT_FIELDS))
     # A field that the file omits keeps its value, unless this apply resets omitted fields to their defaults.
-    entry = parse_body(EventTypeGiven, old | plan.resolve_omitted(("event_types", name), fields, old, defaults))
-    if await _is_own_export(name, entry, _described(catalog, name, old)):
+    # An entry with only channels and flags omits nothing, because each version can have its own file.
+    if fields.keys() - {"feature_flags"} != {"channels"}:
+        defaults = EventTypeGiven().model_dump(exclude=set(KEPT_FIELDS))
+        fields = plan.resolve_omitted(("event_types", name), fields, old, defaults)
+    entry = parse_body(EventTypeGiven, old | {"channels": {}} | fields)
+    if await _is_own_export(name, entry.payload_schema, _described(catalog, name, old)):
         # The export's copy of an enforced version would hide later versions.
-        return entry.model_copy(update={"payload_schema": old.get("payload_schema")})
+        entry = entry.model_copy(update={"payload_schema": old.get("payload_schema")})
+    for channel, docs in entry.channels.items():
+        stored = _channel_schema(old, channel)
+        if docs and await _is_own_export(name, docs.payload_schema, stored):
+            entry.channels[channel] = docs.model_copy(update={"payload_schema": stored})
     return entry
 
 
-async def _hide_flagged_names(plan: Plan, name: str, entry: EventTypeGiven, names: FlaggedNames) -> EventTypeGiven:
+def _channel_schema(entry: Fields | None, channel: str) -> object:
+    return (entry or {}).get("channels", {}).get(channel, {}).get("payload_schema")
+
+
+async def _hide_in_versions(plan: Plan, name: str, entry: EventTypeGiven, names: FlaggedNames) -> EventTypeGiven:
+    channels = {
+        channel: docs and await _hide_flagged_names(plan, _label(name, channel), docs, names)
+        for channel, docs in entry.channels.items()
+    }
+    return (await _hide_flagged_names(plan, name, entry, names)).model_copy(update={"channels": channels})
+
+
+async def _hide_flagged_names(plan: Plan, name: str, entry: _Docs, names: FlaggedNames) -> _Docs:
     """Remove hidden types from the schema's lists, and warn of any other mention, which only its author can reword."""
     if entry.payload_schema:
         removed: set[str] = set()
@@ -160,13 +201,18 @@ async def _plan_entry(plan: Plan, catalog: Catalog, name: str, entry: EventTypeG
     unset = dict(EventTypeGiven(feature_flags=[]))
     old = catalog.entries.get(name)
     described = _described(catalog, name, old)
-    new = catalog.entries[name] = _without_unset(dict(entry))
+    channels = merge_channels((old or {}).get("channels", {}), entry.channels)
+    new = catalog.entries[name] = _without_unset(dict(entry) | {"channels": channels})
     write = partial(event_types.put_event_type, name=name, given=entry)
     if old is None:
         plan.add("create", ("event_types", name), write, diff(None, new, filter(new.__contains__, fields)))
     elif changed := differing(unset | old, unset | new):
         write = partial(write, only=changed)
         plan.add("change", ("event_types", name), write, diff(unset | old, unset | new, changed))
+        _warn_of_removed_channels(plan, name, old, kept=channels)
+    for channel in entry.channels:  # A new channel is a new version, so it breaks nobody.
+        if schema := _channel_schema(new, channel):
+            await _warn_of_breaks(plan, _label(name, channel), _channel_schema(old, channel), schema)
     if "payload_schema" in new:
         await _warn_of_breaks(plan, name, described, new["payload_schema"])
 
@@ -179,11 +225,11 @@ def _described(catalog: Catalog, name: str, entry: Fields | None) -> object:
     return newest and msgspec.Raw(catalog.schemas[newest])
 
 
-async def _is_own_export(name: str, entry: EventTypeGiven, described: object) -> bool:
-    if entry.payload_schema is None or described is None or entry.payload_schema == described:
+async def _is_own_export(name: str, schema: Fields | None, described: object) -> bool:
+    if schema is None or described is None or schema == described:
         return False
     original = parse_schema(msgspec.json.encode(described))
-    return await asyncio.to_thread(is_export_of, name, entry.payload_schema, original)
+    return await asyncio.to_thread(is_export_of, name, schema, original)
 
 
 async def _warn_of_breaks(plan: Plan, name: str, old: object, new: object) -> None:
@@ -243,14 +289,14 @@ def warn_of_unlisted_schemas(plan: Plan, catalog: Catalog, config: Config) -> No
     """Warn about each default schema version that stays active although the file does not list it.
 
     Older versions get no warning, because they apply only if a sender selects them. A file without `schemas` gets
-    warnings only for the event types that it lists without a `payload_schema`, because an OpenAPI document cannot
-    list versions.
+    warnings only for the event types that it lists without a `payload_schema` or `channels`, because an OpenAPI
+    document cannot list versions.
     """
     has_section = "schemas" in config.model_fields_set
     names = []
     for schema in catalog.newest().values():
         entry = config.event_types.get(schema.type)
-        is_covered = has_section or (entry is not None and "payload_schema" not in entry)
+        is_covered = has_section or (entry is not None and entry.keys().isdisjoint({"payload_schema", "channels"}))
         if is_covered and str(schema) not in config.schemas:
             names.append(str(schema))
     prune_advice = "--prune" if has_section else "--prune with `schemas: {}`,"
@@ -267,16 +313,19 @@ async def note_missing_examples(ctx: Context, plan: Plan, catalog: Catalog, conf
     """Name the fields that keep Relay from assembling a valid example for one of the file's types."""
     newest = catalog.newest()
     listed = {*config.event_types, *(name.partition("/")[0] for name in config.schemas)}
-    names = sorted(name for name in listed if catalog.entries.get(name, {}).get("example") is None)
-    if not names:
-        return
 
-    def read(name: str) -> Payload:
-        described = with_payload_schema(None, catalog.entries.get(name, {}).get("payload_schema"))
-        return describe(name, None, described, catalog.schemas[newest[name]] if name in newest else None)
+    def read() -> Iterator[tuple[str, Payload]]:
+        for name in sorted(listed):
+            entry = catalog.entries.get(name, {})
+            versions = {name: (entry, catalog.schemas[newest[name]] if name in newest else None)}
+            for channel, docs in entry.get("channels", {}).items():
+                versions[_label(name, channel)] = docs, None
+            for label, (docs, enforced) in versions.items():
+                if docs.get("example") is None:
+                    yield label, describe(name, None, with_payload_schema(None, docs.get("payload_schema")), enforced)
 
-    payloads = await asyncio.to_thread(lambda: [read(name) for name in names])
-    for name, example in zip(names, await validate_examples(ctx, payloads), strict=True):
+    payloads = await asyncio.to_thread(lambda: dict(read()))
+    for name, example in zip(payloads, await validate_examples(ctx, list(payloads.values())), strict=True):
         if fields := ", ".join(dict.fromkeys(filter(None, example.invalid))):
             plan.notes.append(f"{name} has no example. Give these fields a valid one: {fields}.")
         elif example.invalid:

@@ -231,7 +231,8 @@ async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
 )
 async def export_catalog(client: ApiClient, params: Annotated[catalog_export.ExportQuery, Query()]) -> Response:
     """Export the event catalog as OpenAPI. The version is 3.1. A portal token gets only the types that it may see."""
-    document = await catalog_export.export_catalog(client, include_flagged=params.include_flagged)
+    channels = [params.channel] if params.channel else []
+    document = await catalog_export.export_catalog(client, channels, include_flagged=params.include_flagged)
     return Response(document, media_type="application/json")
 
 

@@ -42,6 +42,7 @@ from relay.services.endpoints.service import (
 )
 from relay.services.endpoints.source_links.routing_checks import endpoint_removal_warnings
 from relay.services.endpoints.stakes import get_stakes
+from relay.services.event_types import may_send_other_version
 from relay.services.ingest import send_test_event
 from relay.services.left_behind import without_repair_warnings
 from relay.services.parsing import parse_body, parse_id
@@ -257,7 +258,7 @@ def show_secret(
 async def show_test(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit, Scope.SUPPORT)).value
     receipt_id = visit.query("receipt")
-    types = await current_types(visit)
+    types = await current_types(visit, endpoint.channels)
     examples = [(entry.type, entry.type) for entry in types if entry.example is not None]
     paragraphs = [
         "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
@@ -266,7 +267,7 @@ async def show_test(visit: PageVisit) -> Response:
     ]
     if endpoint.sign_as_vendor:
         paragraphs.append(_NO_VENDOR_SIGNATURE)
-    if examples and endpoint.channels:
+    if may_send_other_version(types, endpoint.channels):
         paragraphs.append(OTHER_VERSION)
     confirmation = Confirmation("Send test event", tuple(paragraphs))
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint)

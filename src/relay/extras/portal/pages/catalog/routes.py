@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
 
 import msgspec
 from markupsafe import Markup
 from starlette.responses import Response
 
+from relay.domain.schemas.channel_docs import choose_channel
 from relay.domain.schemas.fields import FieldTable, field_table
 from relay.extras.portal.requests import Visit, page
+from relay.extras.portal.services.channels import subscribed_channels
 from relay.extras.ui import markdown, payloads
 from relay.services.catalog_export import export_catalog
 from relay.services.event_types import EventTypeShown, get_event_type, list_event_types
@@ -27,12 +30,12 @@ async def current_event_types(visit: Visit) -> list[EventTypeShown]:
     return [event_type for event_type in await all_event_types(visit) if not event_type.archived]
 
 
-async def all_event_types(visit: Visit) -> list[EventTypeShown]:
-    """Return the catalog. If it is too long, add a hint to `visit` that says so."""
+async def all_event_types(visit: Visit, channels: Collection[str] = ()) -> list[EventTypeShown]:
+    """Return the catalog for `channels`. If it is too long, add a hint to `visit` that says so."""
     types: list[EventTypeShown] = []
     cursor = None
     while len(types) < _MAX_OFFERED:
-        listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
+        listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor), channels)
         types += listed.data
         if (cursor := listed.next_cursor) is None:
             break
@@ -46,18 +49,56 @@ async def summarize(types: Sequence[EventTypeShown]) -> dict[str, str]:
     return await asyncio.to_thread(lambda: {entry.type: markdown.summary(entry.description) for entry in types})
 
 
+class _Version(NamedTuple):
+    """The payload version that a page shows. By default, it is that of the customer's endpoints."""
+
+    subscribed: set[str]
+    chosen: str | None
+
+    @classmethod
+    async def of(cls, visit: Visit) -> _Version:
+        return cls(await subscribed_channels(visit.client), visit.query("channel"))
+
+    @property
+    def channels(self) -> set[str]:
+        return self.subscribed if self.chosen is None else {self.chosen}
+
+    def tabs(self, types: Sequence[EventTypeShown]) -> list[_Tab]:
+        """Offer each channel that the types document, newest first. The customer's own is there even if they do not."""
+        documented = sorted({channel for each in types for channel in each.channels}, reverse=True)
+        own = choose_channel(documented, self.subscribed)
+        current = choose_channel(documented, self.channels)
+        tabs = [_Tab(None if name == own else name, name, name == current) for name in documented]
+        if documented and own is None:
+            tabs.append(_Tab(None, ", ".join(sorted(self.subscribed)) or "Default", current is None))
+        return tabs
+
+
+class _Tab(NamedTuple):
+    """A link to a payload version. `channel` is None for the customer's own."""
+
+    channel: str | None
+    label: str
+    is_current: bool
+
+
 async def show_list(visit: Visit) -> Response:
-    listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=visit.query("cursor")))
+    version = await _Version.of(visit)
+    params = PageQuery(limit=MAX_LIMIT, cursor=visit.query("cursor"))
+    listed = await list_event_types(visit.client, params, version.channels)
     return visit.render(
         "catalog/list.html",
         types=listed.data,
+        channel=version.chosen,
+        channel_tabs=version.tabs(listed.data),
         summaries=await summarize(listed.data),
         links=visit.page_links(listed.next_cursor),
     )
 
 
 async def show(visit: Visit) -> Response:
-    event_type = await get_event_type(visit.client, visit.request.path_params["type"])
+    shown = await _Version.of(visit)
+    event_type = await get_event_type(visit.client, visit.request.path_params["type"], shown.channels)
     described = None if event_type.payload_schema is None else msgspec.json.encode(event_type.payload_schema)
     version = visit.query("version") or (None if described else event_type.newest)
     schema = await get_schema(visit.client, event_type.type, version) if version else described
@@ -65,6 +106,8 @@ async def show(visit: Visit) -> Response:
     return visit.render(
         "catalog/detail.html",
         event_type=event_type,
+        channel=shown.chosen,
+        channel_tabs=shown.tabs([event_type]),
         description=await asyncio.to_thread(markdown.to_html, event_type.description),
         example=None if event_type.example is None else payloads.shown(msgspec.json.encode(event_type.example)),
         version=version,
@@ -82,7 +125,8 @@ def _read_fields(schema: bytes) -> tuple[FieldTable, list[Markup]]:
 
 async def download(visit: Visit) -> Response:
     headers = {"content-disposition": 'attachment; filename="webhooks.openapi.json"'}
-    return Response(await export_catalog(visit.client), headers=headers, media_type="application/json")
+    document = await export_catalog(visit.client, (await _Version.of(visit)).channels)
+    return Response(document, headers=headers, media_type="application/json")
 
 
 routes = [

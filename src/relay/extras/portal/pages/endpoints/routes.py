@@ -31,6 +31,7 @@ from relay.services.endpoints.secrets.models import SecretGiven
 from relay.services.endpoints.secrets.reveal import get_secret
 from relay.services.endpoints.stakes import EndpointAction, get_stakes
 from relay.services.endpoints.transformations.service import may_transform
+from relay.services.event_types import may_send_other_version
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_filter
@@ -87,7 +88,7 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
     rows = log_rows(receipts.data, endpoint.id)
     health = await get_endpoint_health(visit.client, endpoint_id)
     is_turned_off = await is_disabled_by_user(visit.client, endpoint_id)
-    catalog = await all_event_types(visit)
+    catalog = await all_event_types(visit, endpoint.channels)
     return visit.render(
         "endpoints/detail.html",
         errors,
@@ -108,7 +109,7 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
         # The (value, label) choices of a sample for the test event.
         examples=[(entry.type, entry.type) for entry in catalog if entry.example is not None and not entry.archived],
         catalog={entry.type: entry.archived for entry in catalog},
-        other_version=OTHER_VERSION,  # A warning that the sample may have another payload version.
+        other_version=OTHER_VERSION if may_send_other_version(catalog, endpoint.channels) else "",
         filter_text=filter_text(endpoint),
         channels=await _known_channels(visit) if notice in _AFTER_NEW_CHANNELS else None,
         secret=secret,
