@@ -10,6 +10,7 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Context, query
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import (
     EXAMPLE_ENDPOINT,
     TENANT_HELP,
@@ -46,6 +47,7 @@ class AuditShown(ResponseModel):
     id: EntryText
     at: Timestamp
     tenant: str = Field(description="The tenant that owns the affected resource.", examples=["acct_acme"])
+    tenant_uid: TenantUid = None
     actor: str = Field(description="The credential that made the request.", examples=["key:ops"])
     actor_tenant: str = Field(description="The tenant that the credential belongs to.", examples=["acct_acme"])
     action: AuditAction = Field(examples=["endpoint.change"])

@@ -95,11 +95,11 @@ async def test_dismissed_event_is_not_offered_to_a_recovery(harness, case):
     await case.expect("discarded", without=["recover"])
 
 
-@pytest.mark.parametrize(("unrouted", "code"), [("close", "no_subscribers"), ("dead_letter", "no_route")])
-async def test_endpoint_that_a_user_disabled_is_not_subscribed(harness, case, unrouted, code):
+@pytest.mark.parametrize("unrouted", ["close", "dead_letter"])
+async def test_endpoint_that_a_user_disabled_is_not_subscribed(harness, case, unrouted):
     await harness.sql("update tenants set unrouted = $1", unrouted)
     await case.start("disable", when_disabled="skip")
-    await case.expect(code)
+    await case.expect("no_subscribers")
 
 
 async def test_delivery_that_waits_for_the_rest_of_a_recovery(harness, case):

@@ -291,6 +291,7 @@ HealthStatus: TypeAlias = Literal["ok", "failing", "unknown"]
 class EndpointCreated(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     url: str
     transport: Transport
@@ -357,6 +358,7 @@ class EndpointCreated(TypedDict):
 class EndpointShown(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     url: str
     transport: Transport
@@ -481,6 +483,7 @@ class EventsToDismiss(TypedDict):
 class EndpointDismissed(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     url: str
     transport: Transport
@@ -948,6 +951,7 @@ class ReceiptDetail(TypedDict):
     type: str
     schema: str | None
     tenant: str
+    tenant_uid: NotRequired[str | None]
     source: str
     test: bool
     received_at: str
@@ -996,6 +1000,7 @@ class ReceiptShown(TypedDict):
     type: str
     schema: str | None
     tenant: str
+    tenant_uid: NotRequired[str | None]
     source: str
     test: bool
     received_at: str
@@ -1026,6 +1031,7 @@ class ReceiptsChosen(TypedDict):
 
 class Arrival(TypedDict):
     tenant: str
+    tenant_uid: NotRequired[str | None]
     receipt_id: str
     event_id: str
     endpoint_id: str
@@ -1162,6 +1168,7 @@ class SourceEndpoint(TypedDict):
 class SourceCreated(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     auth: list[Proof]
     certificate_subject: str | None
@@ -1199,6 +1206,7 @@ class SourceCreated(TypedDict):
 class SourceShown(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     auth: list[Proof]
     certificate_subject: str | None
@@ -1259,6 +1267,7 @@ class SourceChange(TypedDict):
 class SourceChanged(TypedDict):
     id: str
     tenant: str
+    tenant_uid: NotRequired[str | None]
     name: str
     auth: list[Proof]
     certificate_subject: str | None

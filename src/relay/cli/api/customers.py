@@ -56,7 +56,7 @@ if TYPE_CHECKING:
     Row = TypeVar("Row", bound=Resource)
 
 MAX_NAMED = 200
-"""Maximum number of customers to name. Each takes one request."""
+"""Maximum number of tenants without a uid to name. Each takes one request."""
 
 _HINT_TIMEOUT_SECONDS = 3.0
 """The timeout of an optional lookup. It is short, because a script that gives up on `relay send` may send twice."""
@@ -69,13 +69,14 @@ def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> C
     """
     if streams.json or not relay.spans_tenants:
         return {}
-    tenants = list(dict.fromkeys(row["tenant"] for row in rows))
-    names = {tenant: _name(relay, tenant) for tenant in tenants[:MAX_NAMED]}
+    names = {row["tenant"]: row.get("tenant_uid") or "" for row in rows}
+    unnamed = [tenant for tenant, name in names.items() if not name]
+    names |= {tenant: _name(relay, tenant) for tenant in unnamed[:MAX_NAMED]}
 
     def tenant_id(row: Resource) -> str:
         return row["tenant"]
 
-    return {"customer": lambda row: names.get(tenant_id(row), ""), "tenant": tenant_id}
+    return {"customer": lambda row: names[tenant_id(row)], "tenant": tenant_id}
 
 
 def first_two_tenants(relay: ApiClient, kind: TenantKind) -> list[TenantShown]:

@@ -10,6 +10,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import SOURCE_SCOPES, Scope
 from relay.domain.auth.references import UID, check_reference
 from relay.domain.auth.source_names import MAX_NAME_LENGTH, TENANT_ID, check_name, check_tenant_id
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import (
     EndpointInput,
     EndpointText,
@@ -101,6 +102,7 @@ class KeyShown(ResponseModel):
 
     id: KeyText
     tenant: str = Field(examples=["acct_default"])
+    tenant_uid: TenantUid = None
     name: str = Field(examples=["on-call"])
     scopes: list[Scope] = Field(examples=[["admin"]])
     source: str | None

@@ -8,6 +8,7 @@ from pydantic import Field, field_validator
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import Boundary
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import (
     CONSUMER_HELP,
     EXAMPLE_DELIVERY,
@@ -114,6 +115,7 @@ class DeadLetterShown(ResponseModel):
     """An entry in the dead-letter queue. An event that matched no endpoint (`no_route`) has no delivery or consumer."""
 
     tenant: str = Field(examples=["acct_acme"])
+    tenant_uid: TenantUid = None
     receipt_id: ReceiptText
     delivery_id: DeliveryText | None = Field(examples=[EXAMPLE_DELIVERY])
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
@@ -146,6 +148,7 @@ class DeadGroupShown(ResponseModel):
     """The dead letters for one endpoint and reason. The `no_route` group has no endpoint."""
 
     tenant: str = Field(examples=["acct_acme"])
+    tenant_uid: TenantUid = None
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
     consumer: str | None = Field(examples=["ledger"])
     removed: bool = Field(description="Whether the endpoint was removed. If so, these dead letters cannot be resent.")

@@ -28,6 +28,7 @@ from relay.domain.endpoints.health import (
 )
 from relay.domain.ids import ENDPOINT, write
 from relay.services.context import Context, query
+from relay.services.customer_uids import TenantUid
 from relay.services.endpoints.responses import (
     CLOSED_BY_HELP,
     FAILING_SINCE_HELP,
@@ -68,6 +69,7 @@ class EndpointHealthListed(ResponseModel):
 
     id: EndpointText
     tenant: str = Field(examples=["acct_default"])
+    tenant_uid: TenantUid = None
     name: str = Field(examples=["ledger"])
     state: EndpointState
     health: HealthStatus

@@ -26,6 +26,7 @@ from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.endpoints.signing import signed_endpoint_id
 from relay.domain.ids import ENDPOINT, write
+from relay.services.customer_uids import TenantUid
 from relay.services.endpoints.credentials.models import OAuth2Shown, TlsShown, shown_model, shown_values
 from relay.services.endpoints.filters.models import WARNINGS_HELP
 from relay.services.endpoints.models import Transport, with_options
@@ -80,6 +81,7 @@ class EndpointShown(ResponseModel, _OptionTypes):
 
     id: EndpointText
     tenant: str = Field(examples=["acct_acme"])
+    tenant_uid: TenantUid = None
     name: str = Field(examples=["ledger"])
     url: str = Field(
         description="Possible credentials appear as `***` unless your key has the `admin` scope. Empty for `pull`.",

@@ -10,6 +10,7 @@ from relay.domain import ids
 from relay.domain.auth.references import ALL_TENANTS
 from relay.domain.events.receipt import MAX_CANCELED_AT_ONCE
 from relay.services.context import Context, command
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, request_config
 from relay.services.parsing import uuid_in
 from relay.services.request_model import RequestModel
@@ -31,6 +32,7 @@ class Arrival(ResponseModel):
     """Whether an endpoint got an event."""
 
     tenant: str = Field(examples=["acct_default"])
+    tenant_uid: TenantUid = None
     receipt_id: str = Field(examples=[EXAMPLE_RECEIPT])
     event_id: str = Field(examples=["inv_4711"])
     endpoint_id: str = Field(examples=[EXAMPLE_ENDPOINT])

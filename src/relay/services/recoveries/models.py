@@ -10,6 +10,7 @@ from pydantic import BaseModel, Field
 from relay.domain import ids
 from relay.domain.delivery.recovery import OBSTACLES, Recovery, RecoveryKind, RecoveryScope
 from relay.domain.delivery.replay import ReplayStatus
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import EXAMPLE_RECOVERY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
@@ -74,6 +75,7 @@ class RecoveryShown(ResponseModel):
     id: Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECOVERY))]
     status: ReplayStatus = Field(description="`done` means that all deliveries are queued. Some may not be sent yet.")
     tenant: str = Field(examples=["acct_acme"])
+    tenant_uid: TenantUid = None
     scope: RecoveryScope
     endpoint_id: EndpointText | None
     since: Timestamp | None

@@ -10,6 +10,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.services.context import Context, query
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import EndpointText, Timestamp, TimestampInput, TotalsQuery
 from relay.services.parsing import bad_filter
 from relay.services.response_model import ResponseModel
@@ -62,6 +63,7 @@ class EndpointCountsShown(_Outcomes):
     """An endpoint's deliveries by outcome."""
 
     tenant: str = Field(description="The endpoint's tenant.", examples=["acct_default"])
+    tenant_uid: TenantUid = None
     endpoint_id: EndpointText = Field(description="The endpoint, which may have been deleted.")
     consumer: str = Field(description="The endpoint's name.", examples=["ledger"])
 

@@ -16,6 +16,7 @@ from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.credentials.models import OWNER_HELP, TenantReference
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import (
     EndpointText,
     SourceName,
@@ -126,6 +127,7 @@ class SourceShown(ResponseModel):
 
     id: SourceText
     tenant: str = Field(examples=["acct_default"])
+    tenant_uid: TenantUid = None
     name: str = Field(examples=["billing"])
     auth: list[Proof] = Field(description="Empty if the source has a provider.", examples=[["hmac"]])
     certificate_subject: str | None = Field(examples=["billing.example.com"])

@@ -23,6 +23,7 @@ from relay.cli.output.tables import show, table
 from relay.command_errors import CommandFailed
 from relay.domain.events.receipt import MAX_CANCELED_AT_ONCE
 from relay.domain.plurals import inflect
+from relay.wording.customers import uid_or
 
 if TYPE_CHECKING:
     from relay.api_responses import Arrival, ReceiptsChanged, ReceiptShown
@@ -177,9 +178,13 @@ def _show_arrivals(relay: ApiClient, streams: Streams, deliveries: list[Arrival]
     for delivery in deliveries:
         counts[delivery["tenant"]][delivery["arrived"]] += 1
     samples = list({delivery["tenant"]: delivery for delivery in deliveries}.values())
-    columns = tenant_columns(relay, streams, samples) or {"tenant": lambda delivery: delivery["tenant"]}
+    columns = tenant_columns(relay, streams, samples) or {"tenant": _uid_or_id}
     rows = []
     for sample in samples:
         arrived = counts[sample["tenant"]]
         rows.append([*(column(sample) for column in columns.values()), arrived["yes"], arrived["maybe"], arrived["no"]])
     show(streams, table([*columns, "arrived", "maybe", "not arrived"], rows, shorten=("customer",), ids=("tenant",)))
+
+
+def _uid_or_id(delivery: Arrival) -> str:
+    return uid_or(delivery["tenant"], delivery.get("tenant_uid"))
