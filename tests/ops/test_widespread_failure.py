@@ -9,7 +9,6 @@ import json
 import re
 from copy import copy
 
-from relay.wording.causes import cause
 from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, api, eventually, free_port
 from tests.support.servers.prometheus import Prometheus, RuleOverrides, scrape_targets
@@ -104,11 +103,8 @@ def assert_doctor_names_the_cause(installation):
     assert [each for each in through_api if each["level"] == "fault"] == [finding]
     assert all(each in finding["text"] for each in (ORGANIZATION, "35 of 35", "tls_certificate", "RELAY_CA_FILE"))
     for checks in (direct, through_api):
-        [failing] = [each["text"] for each in checks if each["check"] == "failing endpoints"]
-        assert all(each in failing for each in (cause("tls_certificate").label, " 30 "))
         disabled = [each for each in checks if each["check"].startswith("endpoint ") and "is disabled" in each["text"]]
         assert len(disabled) == 5
-        assert any(f"{uid} / shop" in failing for uid in CUSTOMERS)
     levels = {each["check"]: each["level"] for each in through_api}
     assert (levels["dead letters"], levels["backlog"], levels["dispatcher"]) == ("warning", "warning", "ok")
     assert {levels[name] for name in ("database", "schema", "settings", "authorities")} == {"skipped"}

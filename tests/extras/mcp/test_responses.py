@@ -2,6 +2,7 @@
 
 import shlex
 import sys
+from functools import partial
 from importlib.metadata import requires
 
 from packaging.requirements import Requirement
@@ -93,7 +94,7 @@ async def test_order_that_has_no_delivery_is_explained(operator):
         assert (await assistant.call("explain_event", receipt_id=receipt_id, endpoint="typo")).is_error
         (only,) = (await assistant.ask("explain_event", receipt_id=receipt_id, endpoint="filter"))["not_sent_to"]
         assert only["likely_cause"] == "filter"
-        (waiting,) = (await assistant.ask("list_problems", customer="cus_1"))["healthy_endpoints_with_backlog"]
+        (waiting,) = (await assistant.ask("list_problems", customer="cus_1"))["other_endpoints_with_backlog"]
         assert waiting["pending"] == 2
         for name in ("Müller GmbH", "gmbh"):
             result = await assistant.call("search_events", customer=name)
@@ -154,6 +155,10 @@ async def disable_by_410(operator, tenant, endpoint):
     await eventually(is_disabled, 60, "the endpoint is disabled")
 
 
+async def listed_endpoints(assistant, rows):
+    return [each["id"] for each in (await assistant.ask("list_problems")).get(rows, ())]
+
+
 async def test_stopped_endpoints_are_repaired(operator):
     tenant = operator.post("tenants", name="Standard")["id"]
     key = operator.post("keys", tenant, name="assistant", scopes=["read"])["secret"]
@@ -176,9 +181,9 @@ async def test_stopped_endpoints_are_repaired(operator):
                 event = await assistant.ask("explain_event", receipt_id=found["receipt_id"])
 
                 assert event["diagnosis_code"] == code
-                assert [each["id"] for each in (await assistant.ask("list_problems"))["unhealthy_endpoints"]] == [
-                    endpoint
-                ]
+                rows = "unhealthy_endpoints" if action == "gone" else "other_endpoints_with_backlog"
+                listed = await eventually(partial(listed_endpoints, assistant, rows), 60, "the endpoint is listed")
+                assert listed == [endpoint]
                 run_commands(operator, event)
                 await operator.wait_for(tenant, found["receipt_id"], "delivered")
 

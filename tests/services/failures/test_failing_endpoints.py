@@ -129,6 +129,7 @@ async def test_only_the_operators_endpoints_raise_alerts(harness, organization, 
     signals = (await harness.get("/v1/signals")).json()
     await harness.send("POST", f"{path}/disable")
     disabled = [each for each in await local_doctor(harness.database) if each.check.startswith("endpoint ")]
+    assert [each.level for each in disabled] == ["warning"]
     await harness.send("DELETE", path)
     (removed,) = [each for each in harness.recorder.events if isinstance(each, DeadLettered)]
     assert [
@@ -136,7 +137,6 @@ async def test_only_the_operators_endpoints_raise_alerts(harness, organization, 
         measured.oldest_pending_age > 60,
         bool(measured.open_breakers),
         bool(measured.dead_by_consumer),
-        bool(disabled),
         signals["oldest_open_receipt"]["verdict"] == "page",
         not removed.is_customer,
-    ] == [alerts] * 7
+    ] == [alerts] * 6

@@ -61,16 +61,16 @@ async def test_each_key_sees_the_failures_of_its_tenants(harness, organization, 
         named = text_of(found, "failing endpoints")
         faults = [each.check for each in found if each.level == "fault"]
         expected = (sees_customers, sees_plain, ["customers"] * is_outage, "warning")
-        actual = (named.count(" / shop"), "/ ledger" in named, faults, levels(found).get("dead letters"))
+        actual = (named.count(" / shop"), "ledger" in named, faults, levels(found).get("dead letters"))
         assert actual == expected, (scope, owner, selected, found)
 
 
 async def test_database_and_api_name_the_same_endpoints(harness, organization, transport):
     await break_endpoints(harness, organization)
     key = await harness.credentials.key("operator")
-    through_api = text_of(await doctor(transport, key.secret), "failing endpoints")
-    assert "ada / shop" in through_api
-    assert through_api == text_of(await local_doctor(harness.database), "failing endpoints")
+    through_api, through_database = await doctor(transport, key.secret), await local_doctor(harness.database)
+    assert "ada / shop" in text_of(through_api, "failing endpoints")
+    assert {each for each in through_api if each.subjects} == {each for each in through_database if each.subjects}
 
 
 async def test_open_breakers_name_tenants_as_failing_endpoints_do(harness, organization, transport):
@@ -80,7 +80,7 @@ async def test_open_breakers_name_tenants_as_failing_endpoints_do(harness, organ
     found = await doctor(transport, (await harness.credentials.key("operator")).secret)
     named = [set(re.findall(r"\w+ / \w+", text_of(found, check))) for check in ("breakers", "failing endpoints")]
     assert "ada / shop" in named[0]
-    assert named[0] == named[1]
+    assert named[0] == named[1] | {"acct_plain / ledger"}
 
 
 async def test_disabled_endpoint_is_reported_with_its_remedy_and_not_as_a_breaker(harness, organization, transport):
@@ -88,9 +88,11 @@ async def test_disabled_endpoint_is_reported_with_its_remedy_and_not_as_a_breake
     await harness.sql("update endpoint_state set breaker = 'open', trips = 1, cooldown_until = now()")
     cyd = organization.customers["cyd"]
     await harness.sql("update tenants set notification_emails = $2 where id = $1", cyd, ["cyd@example.org"])
-    await harness.sql("update endpoints set status = 'disabled' where tenant in ('acct_plain', $1)", cyd)
+    await harness.sql(
+        "update endpoints set status = 'disabled', status_cause = 'failing' where tenant in ('acct_plain', $1)", cyd
+    )
     key = (await harness.credentials.key("operator")).secret
-    recover = re.compile(rf"`relay recover --since \S+ --endpoint {disabled} --tenant {cyd}`")
+    recover = re.compile(rf"`relay recover --endpoint {disabled} --tenant {cyd}`")
 
     through_api, through_database = await doctor(transport, key), await local_doctor(harness.database)
 
@@ -133,7 +135,7 @@ async def test_endless_or_broken_list_does_not_hide_the_outage(harness, organiza
         return httpx.MockTransport(respond)
 
     endless = levels(await doctor(listing(httpx.Response(200, json={"data": [], "next_cursor": "more"})), key))
-    assert (endless["customers"], endless["endpoints"], len(pages)) == ("fault", "skipped", 6 * documents.MAX_PAGES)
+    assert (endless["customers"], endless["endpoints"], len(pages)) == ("fault", "skipped", 2 * documents.MAX_PAGES)
     broken = levels(await doctor(listing(httpx.Response(502, text="Bad Gateway")), key))
     assert (broken["customers"], broken["api"], "endpoints" in broken) == ("fault", "fault", False)
 
@@ -150,21 +152,20 @@ async def test_customers_endpoint_is_reported_as_soon_as_it_is_disabled(harness,
     await harness.post_event()
     await gone(harness)
     for found in (await doctor(transport, organization.secret), await local_doctor(harness.database)):
-        named = [subject.name for each in found if each.check == "failing endpoints" for subject in each.subjects]
+        named = [subject.name for each in found if each.check == "endpoint shop" for subject in each.subjects]
         assert named == ["shop"]
 
 
 @pytest.mark.parametrize(
-    ("reason", "has_backlog", "level"),
-    [("an import paused it", True, "warning"), ("an import paused it", False, None), (None, True, None)],
+    ("cause", "has_backlog", "level"), [("import", True, "warning"), ("import", False, None), ("manual", True, None)]
 )
 async def test_pause_is_reported_if_relay_made_it_and_it_has_a_backlog(
-    harness, organization, transport, reason, has_backlog, level
+    harness, organization, transport, cause, has_backlog, level
 ):
     organization.act_in("ada")
     endpoint = await harness.create(name="shop")
     await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
-    await harness.sql("update endpoints set status_reason = $1", reason)
+    await harness.sql("update endpoints set status_cause = $1", cause)
     if has_backlog:
         await harness.post_event()
     for found in (await doctor(transport, organization.secret), await local_doctor(harness.database)):
@@ -177,14 +178,14 @@ async def test_database_finds_the_failures_beyond_its_limits(harness, organizati
     monkeypatch.setattr(documents, "_PAGE_SIZE", "1")
     monkeypatch.setattr(documents, "MAX_PAGES", 1)
     monkeypatch.setattr(deliveries, "_SIGNALS_SECONDS", 0)
-    await harness.sql("update endpoints set status = 'disabled' where tenant = 'acct_plain'")
+    await harness.sql("update endpoints set status = 'paused' where tenant = 'acct_plain'")
     first, *_ = (await InProcessDocuments(harness.database, read({}), None).tenants()).items
 
     found = await local_doctor(harness.database)
 
-    assert first != "acct_default"
+    assert first == organization.id
     assert "cyd / shop" in text_of(found, "failing endpoints")
-    assert ("ledger" in " ".join(each.text for each in found), levels(found)["tenants"]) == (True, "warning")
+    assert levels(found)["tenants"] == "warning"
 
 
 async def test_failures_in_several_organizations_add_up_to_an_outage(harness):

@@ -7,6 +7,7 @@ import pytest
 
 from relay.admin.doctor import Level
 from relay.admin.doctor.entries import arrange
+from relay.admin.doctor.findings import MAX_NAMED
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.settings import read
 from tests.services.signals.doctor import doctor, levels, local_doctor
@@ -116,11 +117,11 @@ async def test_dead_letters_are_an_entry_while_they_are_a_problem_and_then_a_not
     assert (headings(findings), [note.check for note in arrange(findings).notes]) == ([], ["dead letters"])
 
 
-async def test_customers_dead_letters_are_a_note(harness, organization):
+async def test_customers_dead_letters_are_an_entry(harness, organization):
     organization.act_in("ada")
     await dead_letter_at_a_working_endpoint(harness)
     _, remote = await both_ways(harness, organization.secret)
-    assert (headings(remote), [note.check for note in arrange(remote).notes]) == ([], ["dead letters"])
+    assert headings(remote) == ["dead letters"]
 
 
 async def test_one_failed_request_is_no_finding(harness, key):
@@ -131,7 +132,16 @@ async def test_one_failed_request_is_no_finding(harness, key):
         assert (headings(findings), "failing endpoints" in levels(findings)) == ([], False)
 
 
-async def test_list_that_is_cut_short_hides_no_failing_endpoint(harness, key):
+async def test_list_that_is_cut_short_is_a_warning(harness, key):
     await outage(harness)
     cut = rewriting_signals(harness, lambda signals: signals | {"problems": [], "problems_incomplete": True})
-    assert sorted(headings(await doctor(cut, key))) == ["failing endpoints", "problems"]
+    findings = await doctor(cut, key)
+    assert (headings(findings), "endpoints" in levels(findings)) == (["problems"], False)
+
+
+async def test_many_endpoints_with_one_error_are_one_entry(harness, key):
+    for _ in range(MAX_NAMED + 1):
+        await harness.create()
+    await harness.sql("update endpoint_state set failing_since = now() - interval '1 hour', last_error = 'dns_failed'")
+    (finding,) = [each for each in await local_doctor(harness.database) if each.check == "failing endpoints"]
+    assert len(finding.subjects) == MAX_NAMED + 1

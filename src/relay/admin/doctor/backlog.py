@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Literal
 
 from relay.admin.doctor.customers import is_organization
 from relay.admin.doctor.documents import Documents
-from relay.admin.doctor.findings import MAX_LISTED, Finding, Findings, Subject, failure, ok, warning
+from relay.admin.doctor.findings import MAX_LISTED, MAX_NAMED, Finding, Findings, Subject, failure, ok, warning
 from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -22,9 +22,6 @@ from relay.wording.customers import uid_or
 
 if TYPE_CHECKING:
     from relay.api_responses import LimitedBacklogShown, SignalsShown
-
-MAX_BREAKERS = 5
-"""The maximum number of endpoints that the warning about circuit breakers names."""
 
 CHECK = "backlog"
 DEAD_LETTERS = "dead letters"
@@ -38,12 +35,12 @@ async def diagnose_breakers(api: Documents, signals: Sequence[SignalsShown]) -> 
         endpoint = await api.endpoint(queue["endpoint_id"], queue["tenant"])
         if endpoint is None or endpoint["state"] != "disabled":
             breakers.append((queue["consumer"], queue["tenant"]))
-        if len(breakers) > MAX_BREAKERS:
+        if len(breakers) > MAX_NAMED:
             break
     if not breakers:
         return ()
-    names = ", ".join([f"{await api.tenant_name(tenant)} / {name}" for name, tenant in breakers[:MAX_BREAKERS]])
-    names += ", …" if len(breakers) > MAX_BREAKERS else ""
+    names = ", ".join([f"{await api.tenant_name(tenant)} / {name}" for name, tenant in breakers[:MAX_NAMED]])
+    names += ", …" if len(breakers) > MAX_NAMED else ""
     name, tenant = breakers[0]
     advice = f"Run `{command_line('endpoints', 'show', Name(name), '--tenant', tenant)}` to see when sending resumes."
     text = f"Circuit breakers are open after repeated failures: {names}. {advice}"

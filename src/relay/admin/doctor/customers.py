@@ -10,15 +10,29 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from relay.admin.doctor.failing import describe_error, suspects
-from relay.admin.doctor.findings import MAX_LISTED, Finding, Findings, Level, failure, ok, warning
+from relay.admin.doctor.findings import MAX_LISTED, Finding, Findings, failure, ok, warning
+from relay.domain.delivery.request import ErrorClass
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.wording.signals import describe_customers, suggest_remedy
+from relay.wording.causes import cause
+from relay.wording.problems import describe_widespread_failure
+from relay.wording.signals import describe_customers
 
 if TYPE_CHECKING:
     from relay.api_responses import CustomersShown, SignalsShown
 
 CHECK = "customers"
+
+_LOCAL_CAUSES = {
+    (ErrorClass.TLS_CERTIFICATE, ErrorClass.TLS_FAILED): "the dispatchers' RELAY_CA_FILE, CA bundle and clock",
+    (ErrorClass.DNS_FAILED, ErrorClass.DNS_TIMEOUT): "the dispatchers' DNS server",
+    (ErrorClass.CONNECT_TIMEOUT, ErrorClass.CONNECT_REFUSED, ErrorClass.CONNECT_FAILED): (
+        "the dispatchers' firewall, NAT gateway and proxy"
+    ),
+    (ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS): "the dispatchers' egress settings",
+    ("http_401", "http_403"): "your outbound IP addresses, and the clock that signatures depend on",
+    ("http_400", "http_422", "http_500"): "recent changes to your payloads",
+    ("http_502", "http_503", "http_504"): "your outbound proxy, and any CDN or host that the receivers share",
+}
 
 
 def is_organization(signals: SignalsShown) -> bool:
@@ -61,22 +75,17 @@ def _organization_findings(organizations: Mapping[str, CustomerActivity]) -> Fin
     return tuple(findings)
 
 
-def is_widespread(findings: Findings) -> bool:
-    return any(finding.check == CHECK and finding.level is Level.FAULT for finding in findings)
-
-
 def _finding(scope: str, activity: CustomerActivity) -> Finding:
     summary = f"In {scope}, {_describe(activity)}."
     if not activity.is_widespread:
         return warning(CHECK, f"{summary} See `relay endpoints list --tenant '*'`.", note=summary.removesuffix("."))
-    remedy = suggest_remedy(activity.shared_symptom)
+    _, advice, command = describe_widespread_failure(activity)
+    error = activity.common_error
     # Be more specific if Relay knows of local causes for the most common error.
-    if activity.shared_symptom is not None and (causes := suspects(activity.common_error)):
-        remedy = f"{describe_error(activity.common_error)}. The cause may be on your side. Check {causes}"
-    return failure(
-        CHECK,
-        f"{summary} {remedy}. Then run `relay recover --tenant '*' --since 2h`, with a time before the outage.",
-    )
+    for errors, causes in _LOCAL_CAUSES.items():
+        if activity.shared_symptom and error and error in errors:
+            advice = f"{cause(error).label}. The cause may be on your side. Check {causes}, then recover."
+    return failure(CHECK, f"{summary} {advice} Run `{command}`.")
 
 
 def _describe(activity: CustomerActivity) -> str:

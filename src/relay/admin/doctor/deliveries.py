@@ -8,14 +8,13 @@ and the verdicts `warn` and `page` mean warning and critical.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine, Mapping, Sequence
-from datetime import datetime
+from collections.abc import Coroutine, Mapping
 from typing import TYPE_CHECKING
 
-from relay.admin.doctor import backlog, customers, endpoints, failing, notices, sources
+from relay.admin.doctor import backlog, customers, endpoints, notices, sources
 from relay.admin.doctor.documents import REQUEST_SECONDS, Documents, over_http, until_timeout
-from relay.admin.doctor.findings import NOT_CHECKED, Findings, failure, ok, warning, with_timeout
-from relay.admin.doctor.problems import ProblemList, problem_findings
+from relay.admin.doctor.findings import MAX_NAMED, NOT_CHECKED, Findings, failure, ok, warning, with_timeout
+from relay.admin.doctor.problems import problem_findings
 from relay.api_client import ApiClient, ApiError, NoResponse, connect
 from relay.api_client.versions import ServerTooOld
 from relay.command_errors import CommandFailed
@@ -92,31 +91,18 @@ async def _diagnose_all(api: Documents) -> Findings:
     by_tenant = {tenant: await api.signals(tenant) for tenant in until_timeout(tenants.items, _SIGNALS_SECONDS)}
     by_name = {tenant or "your tenant": response for tenant, response in by_tenant.items()}
     signals = list(by_tenant.values())
-    about_customers = customers.customer_findings(by_name)
-    problems = _read_problems(signals, is_widespread=customers.is_widespread(about_customers))
+    findings = [*customers.customer_findings(by_name), *problem_findings(signals)]
     # The steps have their own timeouts, so that a slow list cannot hide an outage that the signals show.
-    endpoint_check = endpoints.diagnose_endpoints(api, set(tenants.items), by_tenant, problems)
-    about_endpoints = await _run_check(api, endpoint_check, _ENDPOINTS_SECONDS)
-    about_backlogs = tuple(backlog.backlog_findings(signals))
-
-    findings = [*about_customers, *about_endpoints]
-    findings += problem_findings(problems, about_endpoints + about_backlogs)
+    findings += await _run_check(api, endpoints.diagnose_endpoints(api), _ENDPOINTS_SECONDS)
     findings += await _run_check(api, backlog.diagnose_breakers(api, signals), _STEP_SECONDS)
     findings += await _run_check(api, sources.diagnose_flows(api, list(by_tenant)), _STEP_SECONDS)
     findings += await notices.diagnose_notices(api, by_tenant)
-    findings += about_backlogs
+    findings += backlog.backlog_findings(signals)
     findings += _signal_findings(by_name)
     if not tenants.is_complete or len(by_tenant) < len(tenants.items):
         advice = "To check another, set RELAY_TENANT and RELAY_API_KEY in a shell without database access."
         findings.append(warning("tenants", f"The signals of only {len(by_tenant):,} tenants were checked. {advice}"))
     return tuple(findings)
-
-
-def _read_problems(signals: Sequence[SignalsShown], *, is_widespread: bool) -> ProblemList:
-    """Combine the tenants' open problems. `is_widespread` means that many customers are failing at once."""
-    problems = [problem for response in signals for problem in response["problems"]]
-    is_complete = not any(response["problems_incomplete"] for response in signals)
-    return ProblemList(problems, is_complete, datetime.fromisoformat(signals[-1]["at"]), is_widespread)
 
 
 def _signal_findings(by_tenant: Mapping[str, SignalsShown]) -> Findings:
@@ -133,7 +119,7 @@ def _signal_findings(by_tenant: Mapping[str, SignalsShown]) -> Findings:
             findings.append(warning("signals", f"{note}. See `{command}`.", note=note))
         if _is_abnormal(inflow):
             rising = [row for row in inflow["data"] if _is_abnormal(row)]
-            names = [row["consumer"] or wording.NO_ROUTE for row in rising[: failing.MAX_NAMED]]
+            names = [row["consumer"] or wording.NO_ROUTE for row in rising[:MAX_NAMED]]
             note = f"In {tenant}, dead letters are rising: {', '.join(names)}"
             findings.append(warning("signals", f"{note}. See `relay dlq list --since 15m`.", note=note))
     return tuple(findings) or (ok("signals", "None is above its threshold"),)

@@ -130,11 +130,6 @@ class Documents:
         by_id = {endpoint["id"]: endpoint for endpoint in (*in_own_tenant.items, *in_all_tenants.items)}
         return Listing(list(by_id.values()), in_own_tenant.is_complete and in_all_tenants.is_complete)
 
-    async def troubled_endpoints(self) -> list[EndpointShown]:
-        """List the endpoints that the API's filters can single out, for when there are too many to read them all."""
-        paused, disabled = await self.endpoints(state="paused"), await self.endpoints(state="disabled")
-        return [*paused.items, *disabled.items]
-
     async def sources(self, tenant: str | None) -> Listing[SourceShown]:
         page: SourcePage = await self._get("/v1/sources", {"limit": _PAGE_SIZE}, tenant)
         return Listing(page["data"], is_complete=not page["next_cursor"])

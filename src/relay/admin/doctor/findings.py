@@ -15,6 +15,9 @@ CHECK_TIMEOUT_SECONDS = 5.0
 MAX_LISTED = 20
 """The maximum number of endpoints that one check lists by name."""
 
+MAX_NAMED = 5
+"""The maximum number of endpoints that are named for one cause."""
+
 # The text of a check that did not finish starts with one of these, or is the database's error.
 NO_RESPONSE = "No response"
 NOT_CHECKED = "Not checked"

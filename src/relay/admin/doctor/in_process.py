@@ -38,7 +38,7 @@ from relay.web.auth.caller import Caller
 from relay.web.problems import ProblemError
 
 if TYPE_CHECKING:
-    from relay.api_responses import EndpointShown, Problem
+    from relay.api_responses import Problem
 
 
 class _ReadingDeps(ServiceDeps):
@@ -77,17 +77,14 @@ class InProcessDocuments(Documents):
         listed = await super().tenants()
         troubled = []
         try:
-            problems = (await self._deps.signals.problems.read(None)).problems
+            summary = await self._deps.signals.problems.read(None)
+            problems = summary.followed_by(summary.of_customers).problems
             for tenant_id in dict.fromkeys(problem.tenant for problem in problems):
                 if tenant := await self._deps.store(TenantStore).get(tenant_id):
                     troubled.append(tenant.config.parent or tenant.id)  # An organization's signals cover its customers.
         except StoreUnavailable:
             return listed  # Each tenant's signals still have its problems, or say that they are incomplete.
         return Listing(list(dict.fromkeys([*troubled, *listed.items])), listed.is_complete)
-
-    async def troubled_endpoints(self) -> list[EndpointShown]:
-        failing = await self.endpoints(failing="true")  # The service has this filter, but the route does not.
-        return [*failing.items, *await super().troubled_endpoints()]
 
     async def _call(self, path: str, query: Query, tenant: str | None) -> object:
         operator = Caller(tenant or DEFAULT_TENANT, "doctor", "doctor", frozenset({Scope.OPERATOR, Scope.READ}))
@@ -107,8 +104,7 @@ class InProcessDocuments(Documents):
             case ["tenants", tenant]:
                 return await get_tenant(client, tenant)
             case ["endpoints"]:
-                failing = query.pop("failing", None) is not None
-                return await list_endpoints(client, parse_filter(EndpointListQuery, query), failing=failing)
+                return await list_endpoints(client, parse_filter(EndpointListQuery, query))
             case ["endpoints", endpoint]:
                 return (await get_endpoint(client, ids.parse(ids.ENDPOINT, endpoint))).value
             case ["sources"]:

@@ -6,93 +6,90 @@ console's overview and notices show the same list.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
-from datetime import datetime
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from relay.admin.doctor import backlog, failing
-from relay.admin.doctor.failing import FailingEndpoint
-from relay.admin.doctor.findings import MAX_LISTED, Findings, Subject, warning
+from relay.admin.doctor import backlog
+from relay.admin.doctor.findings import MAX_LISTED, MAX_NAMED, Finding, Findings, Subject, ok, warning
 from relay.domain import ids
+from relay.domain.endpoints.status import EndpointStatus
 from relay.domain.notices.notice import Kind
-from relay.services.signals.problems import has_failed_long_enough
 
 if TYPE_CHECKING:
-    from relay.api_responses import OpenProblemShown
+    from relay.api_responses import OpenProblemShown, SignalsShown
 
 
 CHECK = "problems"
 
 # The name of the check under which each kind of problem is reported.
 _CHECKS: dict[str, str] = {
+    Kind.REDUNDANCY_LOST: "quorum",
     Kind.SOURCE_REJECTING: "sources",
     Kind.SOURCE_SILENT: "sources",
     Kind.EVENTS_LOST: "sources",
     Kind.PRODUCER_FAILING: "producers",
-    Kind.ENDPOINT_FAILING: failing.CHECK,
+    Kind.ENDPOINT_FAILING: "failing endpoints",
     Kind.DEAD_LETTERS: backlog.DEAD_LETTERS,
 }
 
 
-@dataclass(frozen=True, slots=True)
-class ProblemList:
-    """The open problems at one time, in the API's form. `is_widespread` says whether many customers are failing."""
-
-    problems: Sequence[OpenProblemShown]
-    is_complete: bool
-    at: datetime
-    is_widespread: bool
-
-    def select_failing(self, endpoints: Sequence[FailingEndpoint]) -> list[FailingEndpoint]:
-        """Of the endpoints whose last request failed, return those to report.
-
-        An endpoint is reported if the list names it. But the list omits customers' endpoints, and may be incomplete. An
-        endpoint that it may have omitted is reported if it is disabled or has failed for long, or if the failure is
-        widespread.
-        """
-        listed = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_FAILING}
-        disabled = {_subject(problem) for problem in self.problems if problem["kind"] == Kind.ENDPOINT_DISABLED}
-        selected = []
-        for endpoint in endpoints:
-            if Subject(endpoint.tenant, endpoint.name) in disabled:  # It gets a finding of its own.
-                continue
-            may_be_omitted = endpoint.is_outside_list or not self.is_complete
-            has_lasted = has_failed_long_enough(endpoint.failing_since, self.at)
-            is_serious = endpoint.is_disabled or has_lasted or self.is_widespread
-            if Subject(endpoint.tenant, endpoint.name) in listed or (may_be_omitted and is_serious):
-                selected.append(endpoint)
-        return selected
-
-
-def problem_findings(listed: ProblemList, others: Findings) -> Findings:
-    """Report each problem, without repeating what the findings in `others` already say about it."""
-    already_reported = {(other.check, subject) for other in others for subject in other.subjects}
-    # Every tenant's list has the same problem about the standbys.
-    lost = [problem for problem in listed.problems if problem["kind"] == Kind.REDUNDANCY_LOST]
-    findings = [warning("quorum", f"{problem['title']}. {problem['advice']}") for problem in lost[:1]]
-    for problem in listed.problems:
-        if problem["kind"] == Kind.REDUNDANCY_LOST:
-            continue
-        check, subject = _check_name(problem), _subject(problem)
-        if problem["kind"] in (Kind.ENDPOINT_FAILING, Kind.ENDPOINT_DISABLED) and (check, subject) in already_reported:
-            continue
+def problem_findings(signals: Sequence[SignalsShown]) -> Findings:
+    """Report the tenants' problems. A widespread failure is left to the `customers` check, which counts it a fault."""
+    problems = [
+        each for response in signals for each in response["problems"] if each["kind"] != Kind.WIDESPREAD_FAILURE
+    ]
+    limited = {entry["endpoint_id"] for response in signals for entry in response["limited_backlogs"]}
+    findings = []
+    for group in _group(problems):
         # A finding about a limit already gives the remedy for that backlog.
-        is_explained = problem["kind"] == Kind.BACKLOG_GROWING and (backlog.CHECK, subject) in already_reported
-        advice = "" if is_explained else f" {problem['advice']}"
-        text = f"{problem['title']}.{advice} See `{problem['command']}`."
-        findings.append(warning(check, text) if subject is None else warning(check, text, subject))
-    if len(findings) > MAX_LISTED or not listed.is_complete:
-        findings = findings[:MAX_LISTED]
-        findings.append(warning(CHECK, "There may be more problems. Fix these, then check again."))
+        is_explained = group[0]["kind"] == Kind.BACKLOG_GROWING and group[0]["subject_id"] in limited
+        findings.append(_finding(group, with_advice=not is_explained))
+    # Every tenant's list has the same problem about the standbys.
+    findings = list(dict.fromkeys(findings))
+    is_complete = not any(response["problems_incomplete"] for response in signals)
+    if len(findings) > MAX_LISTED or not is_complete:
+        return (*findings[:MAX_LISTED], warning(CHECK, "There may be more problems. Fix these, then check again."))
+    if not any((problem["subject_id"] or "").startswith(ids.ENDPOINT) for problem in problems):
+        findings.append(ok("endpoints", "None has an open problem"))
     return tuple(findings)
 
 
+def describe(problem: OpenProblemShown, *, with_advice: bool = True) -> str:
+    advice = f" {problem['advice']}" if with_advice else ""
+    # That problem's command is the doctor itself.
+    command = "" if problem["kind"] == Kind.REDUNDANCY_LOST else f" Run `{problem['command']}`."
+    return f"{problem['title']}.{advice}{command}"
+
+
+def _group(problems: Iterable[OpenProblemShown]) -> list[list[OpenProblemShown]]:
+    """Put each problem in a group of its own, unless more than `MAX_NAMED` running endpoints share its error."""
+    by_cause: dict[object, list[OpenProblemShown]] = defaultdict(list)
+    for position, problem in enumerate(problems):
+        can_share = problem.get("is_grouped") and not _is_stopped(problem)
+        cause = (problem["kind"], problem.get("last_error")) if can_share else position
+        by_cause[cause].append(problem)
+    large = [group for group in by_cause.values() if len(group) > MAX_NAMED]
+    return large + [[problem] for group in by_cause.values() if len(group) <= MAX_NAMED for problem in group]
+
+
+def _finding(group: Sequence[OpenProblemShown], *, with_advice: bool) -> Finding:
+    text = describe(group[0], with_advice=with_advice)
+    if len(group) > 1:
+        text += f" Of the listed endpoints, {len(group):,} have this error. The console's overview names them."
+    return warning(_check_name(group[0]), text, *filter(None, map(_subject, group)))
+
+
+def _is_stopped(problem: OpenProblemShown) -> bool:
+    status = problem.get("endpoint_status")
+    return status is not None and EndpointStatus(status).is_stopped
+
+
 def _check_name(problem: OpenProblemShown) -> str:
-    if problem["blocks_events"]:
-        return CHECK
-    if problem["kind"] == Kind.ENDPOINT_DISABLED:
+    if _is_stopped(problem):
         return f"endpoint {problem['name']}"
+    if problem["blocks_events"] and not problem.get("is_grouped"):
+        return CHECK
     return _CHECKS.get(problem["kind"], CHECK)
 
 

@@ -74,8 +74,8 @@ class SignalsView:
 
     `values` holds the tenant's own signals. If they are unavailable, `missing` holds the reason.
 
-    For an organization, `totals` holds a second response that includes its customers. The table and the JSON output
-    use only `values`, so that a customer's failure is not reported as the organization's.
+    For an organization, `totals` holds a second response that includes its customers. Only the problems in `values`
+    come from it, so that a customer's failure does not count in the organization's own signals.
     """
 
     values: _Signals | None = None
@@ -112,9 +112,11 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
         try:
             response: object = api.call("GET", "/v1/signals")
             view = _parse_signals(response)
-            if view.values and "customers" in view.values:
+            if view.values and view.values.keys() & {"customers", "customers_unmeasured"}:
                 totals: SignalsShown = api.call("GET", "/v1/signals?include_customers=true")
-                view = replace(view, totals=totals)
+                problems = {name: value for name, value in totals.items() if name in _PROBLEM_NAMES}
+                view = _parse_signals({**view.values, **problems})
+                view = replace(view, totals=totals if "customers" in (view.values or ()) else None)
             yield view
         except CommandFailed as error:
             unavailable = SignalsView(missing=str(error))
@@ -142,10 +144,14 @@ def _problems(signals: _Signals) -> Iterator[RenderableType]:
         backlog["endpoint_id"]: backlog for backlog in backlogs[:MAX_BACKLOGS]
     }
     for problem in problems[:MAX_PROBLEMS]:
-        yield escaped_text(f"! {problem['title']}", "bold yellow")
+        yield escaped_text(
+            f"! {problem['title']}", _STYLES["page" if problem.get("severity") == "critical" else "warn"]
+        )
         if backlog := unlisted_backlogs.pop(problem["subject_id"], None):
             yield escaped_text(f"  {backlog['text']}")
             yield _suggested_command(backlog)
+        else:
+            yield ShellCommand(problem["command"])
     if len(problems) > MAX_PROBLEMS or "problems_incomplete" in signals:
         yield escaped_text("  Check for more problems: `relay doctor`")
     for backlog in unlisted_backlogs.values():

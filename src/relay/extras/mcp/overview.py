@@ -6,11 +6,10 @@ A tool reads Relay's API through `reader`. Text that Relay did not write goes un
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Literal
 
 from relay.api_client import PAGE_SIZE
-from relay.domain.notices.notice import Kind
+from relay.domain.endpoints.status import EndpointStatus, classify_endpoint
 from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.redaction import QUOTE_LENGTH
 from relay.extras.mcp.responses import (
@@ -41,24 +40,22 @@ if TYPE_CHECKING:
         SourceShown,
     )
 
-# How long before an endpoint's `failing_since` a suggested recovery starts.
-_DETECTION_MARGIN = timedelta(minutes=1)
-
 
 def list_problems(reader: Reader) -> Json:
-    """List one tenant's open problems, unhealthy endpoints and dead letters, with commands that the user can run."""
+    """List the open problems of a tenant and its customers, with commands that the user can run, and dead letters."""
     reader.enter()
-    signals: SignalsShown = reader.get("signals")
+    signals: SignalsShown = reader.get("signals", include_customers="true")
     health: EndpointHealthPage = reader.get("endpoint-health", limit=PAGE_SIZE)
     groups: DeadGroupPage = reader.get("dead-letters/groups", limit=MAX_ROWS)
+    problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
+    with_problems = {problem["subject_id"] for problem in problems}
     unhealthy, backlogged = [], []
     for endpoint in health["data"]:
-        if _is_unhealthy(endpoint, signals):
+        if endpoint["id"] in with_problems:
             unhealthy.append(endpoint)
         elif endpoint["pending"]:
             backlogged.append(endpoint)
     backlogged.sort(key=lambda endpoint: -endpoint["pending"])
-    problems, backlogs = signals.get("problems", []), signals.get("limited_backlogs", [])
     is_organization = signals.get("customers") or signals.get("customers_unmeasured")
     # Build this part first, because describing a problem or a backlog moves the reader to that row's tenant.
     of_this_tenant = {
@@ -67,7 +64,7 @@ def list_problems(reader: Reader) -> Json:
         "late_seconds": signals["late_seconds"],
         "customers": _customers(signals),
         "unhealthy_endpoints": [_status_with_error(reader, endpoint) for endpoint in unhealthy[:MAX_ROWS]],
-        "healthy_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in backlogged[:MAX_ROWS]] or None,
+        "other_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in backlogged[:MAX_ROWS]] or None,
         "dead_letters": [_dead_letters(reader, group) for group in groups["data"]],
     }
     return {
@@ -82,7 +79,7 @@ def list_problems(reader: Reader) -> Json:
             "The server did not report every problem." if signals.get("problems_incomplete", True) else None,
             f"Only {PAGE_SIZE} endpoints were checked. Use list_endpoints." if health["next_cursor"] else None,
             "There are more groups of dead letters." if groups["next_cursor"] else None,
-            "For a customer's own problems, pass customer. search_events with state=failed covers all of them."
+            "For a customer's dead letters, pass customer. search_events with state=failed covers all of them."
             if is_organization
             else None,
         ),
@@ -96,20 +93,12 @@ def _customers(signals: SignalsShown) -> Json | None:
     return {"active": customers["active"], "failing": customers["failing"], "verdict": customers["verdict"]}
 
 
-def _is_unhealthy(endpoint: EndpointHealthListed, signals: SignalsShown) -> bool:
-    """Return whether an endpoint is stopped or listed as failing. Without a complete list, its health decides."""
-    if endpoint["state"] != "active":
-        return True
-    if signals.get("problems_incomplete", True):
-        return endpoint.get("health") == "failing"
-    failing = [problem["subject_id"] for problem in signals["problems"] if problem["kind"] == Kind.ENDPOINT_FAILING]
-    return endpoint["id"] in failing
-
-
 def _problem(reader: Reader, problem: OpenProblemShown) -> Json:
     return {
         **_customer_and_command(reader, problem),
         "kind": problem["kind"],
+        "severity": problem.get("severity"),
+        "endpoint_status": problem.get("endpoint_status"),
         "since": problem["since"],
         "subject_id": problem["subject_id"],
         "untrusted": {
@@ -165,17 +154,13 @@ def _status_with_error(reader: Reader, endpoint: EndpointHealthListed) -> Json:
 
 
 def _status(reader: Reader, endpoint: EndpointHealthListed | EndpointShown) -> Json:
-    """Describe an endpoint's state, with a command that resumes it if it is paused or recovers it if it is failing."""
-    # A disabled endpoint gets no command here. It may need a recovery, which the tool `explain_event` suggests.
-    repairs: list[tuple[str, ...]] = []
+    """Describe an endpoint's state, with a command that resumes it if it is paused. A problem has its own command."""
     failing_since = endpoint.get("failing_since")
-    if endpoint["state"] == "paused":
-        repairs.append(("endpoints", "resume", endpoint["id"]))
-    elif endpoint["state"] == "active" and failing_since:
-        start = datetime.fromisoformat(failing_since) - _DETECTION_MARGIN
-        repairs.append(("recover", "--endpoint", endpoint["id"], "--since", start.isoformat(timespec="seconds")))
+    status = classify_endpoint(endpoint["state"], failing_since)
+    repairs = [("endpoints", "resume", endpoint["id"])] if status is EndpointStatus.PAUSED else []
     return {
         "id": endpoint["id"],
+        "status": status,
         "state": endpoint["state"],
         "health": endpoint.get("health"),
         "failing_since": failing_since,

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints.status import EndpointStatus, classify_endpoint
 from relay.domain.plurals import inflect
 from relay.services.deps import EndpointLimits
 from relay.services.endpoints.responses import EndpointShown
@@ -40,8 +41,6 @@ ERASED = Status("Erased", "wait")
 
 """The status of an event that an endpoint missed while it was disabled."""
 
-FAILING = Status("Failing", "bad", "Deliveries to this endpoint are failing.")
-
 GENERIC_PROVIDERS = {
     "standard": "It sends a webhook-signature or svix-signature header",
     "hmac": "It signs requests in another way",
@@ -51,10 +50,11 @@ GENERIC_PROVIDERS = {
 }
 """The providers that stand for no particular vendor, each with a description of the senders that should use it."""
 
-_ENDPOINT_STATES = {
-    "active": Status("Active", "good"),
-    "paused": Status("Paused", "warn"),
-    "disabled": Status("Disabled", "bad"),
+ENDPOINT_STATUSES = {
+    EndpointStatus.ACTIVE: Status("Active", "good"),
+    EndpointStatus.FAILING: Status("Failing", "bad", "Deliveries to this endpoint are failing."),
+    EndpointStatus.PAUSED: Status("Paused", "warn"),
+    EndpointStatus.DISABLED: Status("Disabled", "bad"),
 }
 
 _INTERNAL_HEADERS = frozenset(
@@ -91,9 +91,7 @@ def source_label(source: str) -> str:
 
 
 def endpoint_status(endpoint: EndpointShown) -> Status:
-    if endpoint.state == "active" and endpoint.health == "failing":
-        return FAILING
-    return _ENDPOINT_STATES[endpoint.state]
+    return ENDPOINT_STATUSES[classify_endpoint(endpoint.state, endpoint.failing_since)]
 
 
 STATES = {

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
 from pydantic import Field
 from pydantic.json_schema import SkipJsonSchema
 
-from relay.domain.notices.problems import FAILING_TIME
-from relay.domain.notices.summary import OpenProblem
+from relay.domain.endpoints.status import EndpointStatus
+from relay.domain.notices.summary import OpenProblem, Severity
 from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
@@ -17,22 +15,19 @@ from relay.wording.customers import with_uid
 from relay.wording.problems import describe_problem
 
 
-def has_failed_long_enough(failing_since: datetime, now: datetime) -> bool:
-    """Return whether an endpoint has failed for long enough to count as a problem.
-
-    Use this for an endpoint that the list of problems does not cover, such as a customer's.
-    """
-    return now - failing_since >= FAILING_TIME
-
-
 class OpenProblemShown(ResponseModel):
-    """A problem that causes a notice if it lasts."""
+    """An open problem, with its remedy."""
 
     kind: str = Field(description="The notice's kind.", examples=["dead_letters"])
-    since: Timestamp = Field(description="When it began. For `redundancy_lost`, the time of this check.")
+    severity: Severity = Field(Severity.WARNING, description="A customer's problem is at most a warning.")
+    since: Timestamp = Field(
+        description="When it began. For `redundancy_lost` and `widespread_failure`, the time of this check."
+    )
     tenant: str = Field(examples=["acct_default"])
     name: str | None = Field(description="The endpoint, source, producer or key.", examples=["ledger"])
     subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
+    endpoint_status: EndpointStatus | None = Field(None, description="The endpoint's status.", examples=["active"])
+    is_grouped: bool = Field(False, description="Whether one outage can cause many such problems.", examples=[True])
     blocks_events: bool = Field(description="Whether later events wait behind a dead letter.", examples=[False])
     cause: str | None = Field(
         description="For a producer, `schema`, `no_channels`, `no_default_channel` or `key_expired`. "
@@ -45,7 +40,9 @@ class OpenProblemShown(ResponseModel):
     limit: str | None = Field(None, description="What limits a backlog, such as `rate_limit`.", examples=[None])
     title: str = Field(examples=['The endpoint "ledger" has dead letters'])
     advice: str = Field(examples=["Resend or discard them."])
-    command: str = Field(description="A shell command that shows more.", examples=["relay dlq list"])
+    command: str = Field(
+        description="A shell command that shows more, or that recovers or resumes.", examples=["relay dlq list"]
+    )
     # The console shows this instead of `advice` if it has a button for the advised command. The API omits it.
     advice_for_button: SkipJsonSchema[str | None] = Field(default=None, exclude=True)
 
@@ -56,10 +53,13 @@ class OpenProblemShown(ResponseModel):
         bottleneck = problem.backlog.measured if problem.backlog else None
         return cls(
             kind=problem.kind,
+            severity=problem.severity,
             since=timestamps.write(problem.since),
             tenant=problem.tenant,
             name=problem.name,
             subject_id=problem.subject_id,
+            endpoint_status=problem.endpoint_status,
+            is_grouped=problem.is_grouped,
             blocks_events=problem.blocks_events,
             cause=problem.redundancy.cause if problem.redundancy else problem.cause,
             last_error=problem.last_error,

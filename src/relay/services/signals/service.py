@@ -7,7 +7,6 @@ thresholds, a `verdict` is a status, and `page` means critical. `inflow` is new 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
 from dataclasses import asdict
 
 from pydantic import Field
@@ -16,7 +15,7 @@ from pydantic.json_schema import SkipJsonSchema
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.notices.notice import Kind
-from relay.domain.notices.summary import GROUPED_KINDS, MAX_PROBLEMS, OpenProblem, ProblemSummary
+from relay.domain.notices.summary import OpenProblem, ProblemSummary
 from relay.domain.quorum import Redundancy
 from relay.domain.telemetry.maintenance import BacklogLimit
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
@@ -25,7 +24,7 @@ from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointTex
 from relay.services.response_model import ResponseModel
 from relay.services.signals.problems import OpenProblemShown
 from relay.store.db.errors import StoreUnavailable
-from relay.store.endpoints.health import EndpointHealthReader, EndpointSummary
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, WorkloadEndpoint
@@ -33,7 +32,6 @@ from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.store.replication.quorum import read_redundancy
 from relay.web import timestamps
 from relay.wording.bottlenecks import describe_bottleneck, describe_bottleneck_for_button
-from relay.wording.limits import DISABLED
 
 PROBLEMS_SECONDS = 3.0
 """How long a request for the signals waits for the list of open problems."""
@@ -56,8 +54,8 @@ class SignalsQuery(TotalsQuery):
     include_customers: bool = Field(
         default=False,
         description=(
-            "Whether an organization's oldest open receipt, throughput, lag, depth and lists of endpoints include its "
-            "customers. Its own endpoints are listed first."
+            "Whether an organization's oldest open receipt, throughput, lag, depth, problems and lists of endpoints "
+            "include its customers. Its own endpoints are listed first."
         ),
     )
     check_channels: bool = Field(
@@ -321,7 +319,10 @@ class SignalsShown(ResponseModel):
     )
     problems: list[OpenProblemShown] = Field(
         default=[],
-        description="Up to 100 open problems that this tenant can fix, whether or not anyone receives its notices.",
+        description=(
+            "Up to 100 open problems that this tenant can fix, whether or not anyone receives its notices. With "
+            "`include_customers`, those of up to 20 of its customers' endpoints and sources follow."
+        ),
         examples=[[]],
     )
     problems_incomplete: bool = Field(
@@ -394,38 +395,25 @@ async def find_vendor_dead_letters(ctx: Context, limit: int) -> list[str]:
 
 
 @query()
-async def find_troubled_endpoints(
-    ctx: Context, problems: Sequence[OpenProblemShown], limit: int
-) -> list[EndpointSummary]:
-    """Summarize the endpoints that are in `problems`, or are failing or blocked.
-
-    An organization's customers are included. At most `limit` endpoints of each kind are returned.
-    """
-    snapshot = (await ctx.deps.signals_cache.get(ctx.tenant)).including_customers()
-    queues = snapshot.queues
-    # A stored summary may lack `failing`.
-    failing = queues.failing or [ref.endpoint for ref in queues.with_open_breaker]
-    # `gates` groups the blocked endpoints by cause.
-    disabled = [ref.endpoint for ref in queues.gates[DISABLED].first] if DISABLED in queues.gates else []
-    limited = [ids.parse(ids.ENDPOINT, backlog.notice.endpoint_id) for backlog in snapshot.limited_backlogs]
-    grouped = [problem for problem in problems if problem.kind in GROUPED_KINDS]
-    reported = [ids.parse(ids.ENDPOINT, problem.subject_id) for problem in grouped if problem.subject_id]
-    endpoints = [*reported[:limit], *failing[:limit], *disabled[:limit], *limited[:limit]]
-    return await ctx.deps.store(EndpointHealthReader).summaries(ctx.tenant, endpoints) if endpoints else []
-
-
-@query()
 async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
     ctx, with_customers = await ctx.resolve_totals(params.tenant)
     snapshot = await ctx.deps.signals_cache.get(ctx.tenant)
+    found = await _read_problems(ctx, check_channels=params.check_channels)
+    general = await _find_lost_redundancy(ctx)
+    of_customers = None
     if with_customers or params.include_customers:
-        snapshot = snapshot.including_customers()
-    problems = await _read_problems(ctx, check_channels=params.check_channels)
-    return SignalsShown.of(snapshot, await _with_redundancy(ctx, problems), can_use_uids=_can_use_uids(ctx))
+        snapshot, of_customers = snapshot.including_customers(), found.of_customers
+        if snapshot.customers and (activity := snapshot.customers.activity).is_widespread:
+            error = activity.common_error
+            general += [
+                OpenProblem(Kind.WIDESPREAD_FAILURE, snapshot.at, ctx.tenant, last_error=error, customers=activity)
+            ]
+    problems = ProblemSummary(general, is_complete=True).followed_by(found).followed_by(of_customers)
+    return SignalsShown.of(snapshot, problems, can_use_uids=_can_use_uids(ctx))
 
 
-async def _with_redundancy(ctx: Context, summary: ProblemSummary) -> ProblemSummary:
-    """Put lost redundancy first in the list. A customer sees it only while its events are rejected."""
+async def _find_lost_redundancy(ctx: Context) -> list[OpenProblem]:
+    """Return the problem of lost redundancy, if any. A customer sees it only while its events are rejected."""
     barrier = ctx.deps.barrier
     quorum = barrier.durability.confirmed
     if barrier.unavailable_reason is None:
@@ -433,10 +421,8 @@ async def _with_redundancy(ctx: Context, summary: ProblemSummary) -> ProblemSumm
     else:  # Standbys that have stopped responding still count as streaming for a while.
         redundancy = Redundancy(quorum, servers=quorum - 1)
     if not redundancy.is_lost or (redundancy.has_quorum and ctx.caller.customer is not None):
-        return summary
-    lost = OpenProblem(Kind.REDUNDANCY_LOST, ctx.deps.runtime.now(), ctx.tenant, redundancy=redundancy)
-    problems = [lost, *summary.problems]
-    return ProblemSummary(problems[:MAX_PROBLEMS], summary.is_complete and len(problems) <= MAX_PROBLEMS)
+        return []
+    return [OpenProblem(Kind.REDUNDANCY_LOST, ctx.deps.runtime.now(), ctx.tenant, redundancy=redundancy)]
 
 
 async def _read_problems(ctx: Context, *, check_channels: bool) -> ProblemSummary:

@@ -63,8 +63,6 @@ class EndpointQueueSummary:
     gates: Mapping[str, BlockedEndpoints]
     open_breakers: int
     with_open_breaker: Sequence[WorkloadEndpoint]
-    failing: Sequence[UUID] = ()
-    """The first few active endpoints that are failing. A stored summary may lack them."""
 
     def __add__(self, other: EndpointQueueSummary) -> EndpointQueueSummary:
         return EndpointQueueSummary(
@@ -75,7 +73,6 @@ class EndpointQueueSummary:
             },
             open_breakers=self.open_breakers + other.open_breakers,
             with_open_breaker=[*self.with_open_breaker, *other.with_open_breaker][:MAX_CONSUMERS],
-            failing=[*self.failing, *other.failing][:MAX_CONSUMERS],
         )
 
 
@@ -168,7 +165,7 @@ def _queue_summary(row: asyncpg.Record) -> EndpointQueueSummary:
     # The query returns the open circuit breakers as if they were one more reason.
     by_reason = msgspec.json.decode(row["lists"], type=dict[str, BlockedEndpoints])
     breakers = by_reason.pop("open_breakers", _NONE_BLOCKED)
-    return EndpointQueueSummary(row["late"], by_reason, breakers.total, breakers.first, row["failing"])
+    return EndpointQueueSummary(row["late"], by_reason, breakers.total, breakers.first)
 
 
 def _accepted_per_second(row: asyncpg.Record, now: datetime) -> float:

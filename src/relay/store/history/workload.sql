@@ -44,12 +44,11 @@ where c.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 -- name: endpoint_queue_summary
 -- parameters: tenants text[], max names integer
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
--- Return the worst delivery lag, the failing endpoints, and lists of blocked endpoints.
+-- Return the worst delivery lag, and lists of blocked endpoints.
 -- Each limit lists the endpoints whose due deliveries it blocks. `open_breakers` lists those whose circuit breaker is
 -- not closed. Paused and disabled endpoints have their own lists.
 with endpoint_queue as materialized (
     select e.id, e.name, e.tenant, s.breaker <> 'closed' as has_open_breaker, hold.blocked_by,
-           case when e.status = 'active' then unhealthy_since(s) end as failing_since,
            case when earliest.due_at <= now() and hold.blocked_by is null
                 then date_part('epoch', now() - lag_since(e, s, earliest.due_at)) end as lag_seconds
     from endpoints_of($1) e
@@ -85,13 +84,6 @@ with endpoint_queue as materialized (
     group by l.list, l.total
 )
 select (select greatest(max(q.lag_seconds), 0) from endpoint_queue q) as late,
-       array(
-           select q.id from endpoint_queue q
-           where q.failing_since is not null
-           -- Start with each tenant's most recently failing endpoint, so that one tenant cannot fill the list.
-           order by row_number() over (partition by q.tenant order by q.failing_since desc), q.failing_since desc
-           limit $2
-       ) as failing,
        coalesce(jsonb_object_agg(s.list, jsonb_build_object('total', s.total, 'first', s.first)), '{}')::text as lists
 from shortened s;
 

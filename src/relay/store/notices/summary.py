@@ -1,10 +1,11 @@
-"""Read the current problems that notices would report, even for tenants that have no recipients of notices.
+"""Read the open problems, even for tenants that have no recipients of notices.
 
 In this module, a subject is an endpoint or a source that may have a problem.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
 from uuid import UUID
@@ -14,7 +15,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.health import MAX_BACKLOG_COUNT
-from relay.domain.notices.problems import BACKLOG_AGE
+from relay.domain.notices.problems import BACKLOG_AGE, FAILING_EVENT_TIME, FAILING_TIME
 from relay.domain.notices.subjects import WatchedEndpoint
 from relay.domain.notices.summary import ProblemSummary, summarize
 from relay.store.db.database import Database
@@ -29,6 +30,9 @@ FEW_SUBJECTS = 50
 That is cheaper than searching the installation for likely problems, which is slow during other tenants' outages.
 """
 
+MAX_CUSTOMER_SUBJECTS = 20
+"""The most subjects of customers to check. Each costs hundreds of blocks, and thousands of customers can fail."""
+
 _UNNOTIFIED_AGE = timedelta(days=30)
 """How long a customer's disabled endpoint is listed. A customer that has left never repairs it."""
 
@@ -37,7 +41,7 @@ _ANY_AGE = timedelta(days=36_500)
 
 
 class ProblemReader:
-    """Lists the problems that notices would report, without changing anything.
+    """Lists the open problems, without changing anything.
 
     With `checks_channels`, it searches for types without a default channel, instead of using the last search's result.
     """
@@ -47,19 +51,19 @@ class ProblemReader:
         self._database = database
 
     async def read(self, tenant: str | None) -> ProblemSummary:
-        """Return the problems that a tenant can fix, or those of all top-level tenants. Raises `StoreUnavailable`."""
+        """Return the problems of a tenant and its customers, or of all tenants. Raises `StoreUnavailable`."""
         kind = await self._database.fetch_value("read_tenant_kind", tenant) if tenant else None
         rows = await self._find_subjects(tenant, kind)
+        own = await self._read_own(tenant, kind, [row for row in rows if not row["is_customer"]])
+        return replace(own, of_customers=await self._read_customers([row for row in rows if row["is_customer"]]))
+
+    async def _read_own(self, tenant: str | None, kind: str | None, rows: Sequence[asyncpg.Record]) -> ProblemSummary:
         unnotified = await self._find_unnotified(tenant) if kind in (None, TenantKind.ORGANIZATION) else {}
         missed = await ChannelChecks(self._database).check_now(tenant) if self._checks_channels else {}
         if not (rows or missed or unnotified):
             return ProblemSummary((), is_complete=True)
-        subjects: dict[str, list[UUID]] = {row["tenant"]: [] for row in rows}
-        subjects |= {organization: [] for organization in (*missed, *unnotified)}
-        for row in rows:
-            if row["subject"] is not None:
-                subjects[row["tenant"]].append(row["subject"])
-        tenants = await ProblemStore(self._database).watch(subjects)
+        subjects: dict[str, list[UUID]] = {organization: [] for organization in (*missed, *unnotified)}
+        tenants = await ProblemStore(self._database).watch(subjects | _by_tenant(rows))
         for organization, types in missed.items():
             tenants[organization] = replace(tenants[organization], missed_types=tuple(types))
         for organization, endpoints in unnotified.items():
@@ -67,10 +71,17 @@ class ProblemReader:
         now = rows[0]["at"] if rows else await self._database.fetch_value("read_transaction_time")
         return await self._with_missing(summarize(tenants.values(), now, is_complete=len(rows) <= MAX_SUBJECTS))
 
+    async def _read_customers(self, rows: Sequence[asyncpg.Record]) -> ProblemSummary:
+        if not rows:
+            return ProblemSummary((), is_complete=True)
+        customers = await ProblemStore(self._database).watch(_by_tenant(rows[:MAX_CUSTOMER_SUBJECTS]))
+        is_complete = len(rows) <= MAX_CUSTOMER_SUBJECTS
+        return await self._with_missing(summarize(customers.values(), rows[0]["at"], is_complete=is_complete))
+
     async def _with_missing(self, summary: ProblemSummary) -> ProblemSummary:
         """Count the missing events, but only of the endpoints that are listed."""
         endpoints = [
-            ids.parse(ids.ENDPOINT, each.subject_id or "") for each in summary.problems if each.has_dead_letters
+            ids.parse(ids.ENDPOINT, each.subject_id or "") for each in summary.problems if each.endpoint_status
         ]
         if not endpoints:
             return summary
@@ -85,14 +96,25 @@ class ProblemReader:
         return await store.unnotified(_UNNOTIFIED_AGE, sends_email=settings.may_send_email, organization=organization)
 
     async def _find_subjects(self, tenant: str | None, kind: str | None) -> list[asyncpg.Record]:
-        """Return rows of `tenant`, `subject` and the current time, `at`. A null subject stands for the tenant itself.
+        """Return rows of `tenant`, `subject`, `is_customer` and the current time, `at`.
 
-        A row beyond `MAX_SUBJECTS` shows that the list is incomplete.
+        A null subject stands for the tenant itself. A row beyond a limit shows that the list is incomplete.
         """
         database = self._database
         if kind and kind != TenantKind.ORGANIZATION:
             rows = await database.fetch("list_own_subjects", tenant, MAX_SUBJECTS + 1)
-            # The search below covers only top-level tenants, so it cannot serve a customer.
+            # The search below starts from a top-level tenant, so it cannot serve a customer.
             if kind == TenantKind.CUSTOMER or len(rows) <= FEW_SUBJECTS:
                 return rows
-        return await database.fetch("find_problem_subjects", tenant, _ANY_AGE, BACKLOG_AGE, MAX_SUBJECTS + 1)
+        limits = MAX_SUBJECTS + 1, MAX_CUSTOMER_SUBJECTS + 1
+        return await database.fetch(
+            "find_problem_subjects", tenant, _ANY_AGE, BACKLOG_AGE, *limits, FAILING_TIME, FAILING_EVENT_TIME
+        )
+
+
+def _by_tenant(rows: Sequence[asyncpg.Record]) -> dict[str, list[UUID]]:
+    subjects: dict[str, list[UUID]] = {row["tenant"]: [] for row in rows}
+    for row in rows:
+        if row["subject"] is not None:
+            subjects[row["tenant"]].append(row["subject"])
+    return subjects

@@ -81,7 +81,7 @@ def test_service_settings_apply_and_stuck_deliveries_are_warnings(relay: Service
     assert "egress" not in findings
     assert findings["endpoint local"][0] == "ok"
     level, text = findings["endpoint departed"]
-    assert (level, "relay endpoints resume departed" in text) == ("warning", True)
+    assert (level, "relay recover --endpoint" in text) == ("warning", True)
     level, text = findings["dead letters"]
     assert (level, "relay dlq list" in text) == ("warning", True)
     assert ("dead letters", True) in [(check["check"], check["is_note"]) for check in checks]

@@ -47,23 +47,21 @@ async def alerts(browser):
 async def agreed(relay, browser):
     """Return the kinds of the open problems, after checking that every interface shows the same ones."""
     await relay.activity.finish(60)
-    signals = (await relay.get("/v1/signals")).json()
+    signals = (await relay.get("/v1/signals?include_customers=true")).json()
     problems, remote = signals["problems"], await remote_doctor(relay)
-    # These problems are not grouped by cause, so each has a finding with its title.
     findings = await local_doctor(relay.database)
     troubles = [found for found in findings if found.note is None and found.level != "ok"]
     # The warnings about a source's routing end with its tenant, and are not open problems.
     troubles = [found for found in troubles if "(tenant " not in found.text]
-    local = [found for found in troubles if found.check not in ("failing endpoints", "notices")]
+    local = [found for found in troubles if found.check != "notices"]
     top = " ".join(map(str, next(follow_signals(SimpleNamespace(call=lambda *_: signals))).render()))
     for problem, finding in zip(problems, local, strict=True):
         assert (finding.level, finding in remote) == ("warning", True)
         assert problem["title"] in finding.text
         assert problem["title"] in top
     shown = set(await alerts(browser)) - {"dispatcher", "dead"}
-    if signals["customers"] and signals["customers"]["failing"]:
-        shown.discard("failing")  # Only the customer's own list has its failure, which is shown once it lasts.
-    assert shown == {"blocked" if each["blocks_events"] else each["kind"] for each in problems}
+    kinds = ("blocked" if each["blocks_events"] else each["kind"] for each in problems if not each["is_grouped"])
+    assert shown == {*kinds, *("failing" for each in problems if each["is_grouped"])}
     return [each["kind"] for each in problems]
 
 
@@ -159,7 +157,7 @@ async def test_mismatches_end_when_they_expire_or_are_discarded(relay, browser):
     assert await agreed(relay, browser) == []
 
 
-async def test_a_problem_is_shown_only_to_the_tenant_that_can_fix_it(relay, browser):
+async def test_an_organization_sees_its_customers_problems_only_on_request(relay, browser):
     organization = await create_organization(relay, uids=("ada",))
     customer = organization.customers["ada"]
     await browser.sign_in(organization.secret)
@@ -169,7 +167,8 @@ async def test_a_problem_is_shown_only_to_the_tenant_that_can_fix_it(relay, brow
     await blocking_dead_letter(relay)
     assert [each["blocks_events"] for each in (await relay.get("/v1/signals")).json()["problems"]] == [True]
     organization.act_in()
-    assert await agreed(relay, browser) == ["source_rejecting"]
+    assert [each["kind"] for each in (await relay.get("/v1/signals")).json()["problems"]] == ["source_rejecting"]
+    assert await agreed(relay, browser) == ["source_rejecting", "dead_letters"]
     assert f"{source['id']}?tenant={customer}" in (await browser.get("/console/")).markup
     assert not (await ProblemReader(relay.database).read("acct_default")).problems
 

@@ -16,6 +16,7 @@ from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import FailingProducer, ProducerError
 from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem, ProblemSummary
+from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
 from relay.extras.console.pages.overview.signals import OPEN_END, STATES
 from relay.extras.console.pages.overview.view import MAX_ROWS, overview
@@ -43,12 +44,19 @@ CUSTOMERS = {
 
 
 def view_of(document):
-    return overview("acct_default", SignalsShown.model_validate(document))
+    return overview("acct_default", SignalsShown.model_validate(document), {})
 
 
 def signals(**changes: Any) -> dict[str, Any]:
     """Return the documented example of the signals response, with the changes applied."""
     return {**deepcopy(SIGNALS), **changes}
+
+
+def outage(symptom=None) -> dict[str, Any]:
+    """Return the fields of the signals in a widespread failure."""
+    activity = CustomerActivity(35, 35, "tls_certificate", 600, shared_symptom=symptom)
+    problem = OpenProblem(Kind.WIDESPREAD_FAILURE, datetime.now(UTC), "acct_default", customers=activity)
+    return {"customers": CUSTOMERS, "problems": [OpenProblemShown.of(problem)]}
 
 
 def alert_links(document: dict[str, Any]) -> list[tuple[str, str]]:
@@ -57,7 +65,7 @@ def alert_links(document: dict[str, Any]) -> list[tuple[str, str]]:
 
 
 def test_outage_comes_first_and_slow_commits_are_only_a_warning():
-    document = signals(customers=CUSTOMERS, customers_unmeasured=True)
+    document = signals(**outage(), customers_unmeasured=True)
     document["commit_latency"] |= {"verdict": "page", "p99_seconds": 0.08}
     assert ("warn", "#commit") not in alert_links(document)
     document["commit_latency"]["p99_seconds"] = 2
@@ -67,11 +75,6 @@ def test_outage_comes_first_and_slow_commits_are_only_a_warning():
     assert (first, others[-1]) == (("bad", "/console/recoveries"), ("warn", "#commit"))
     view = view_of(document)
     assert (view.commit.state.tone, view.oldest.url.endswith("?tenant=acct_ada")) == ("warn", True)
-
-
-def test_one_failing_customer_is_a_warning():
-    document = signals(customers=CUSTOMERS | {"failing": 1, "verdict": "warn"})
-    assert alert_links(document)[0] == ("warn", "/console/customers/failing")
 
 
 @pytest.mark.parametrize(
@@ -90,7 +93,7 @@ def test_two_slow_events_cause_no_alert():
 
 @pytest.mark.parametrize("symptom", [None, "http_500", "no_response"])
 def test_network_is_suspected_only_without_responses(symptom):
-    alert = view_of(signals(customers=CUSTOMERS | {"shared_symptom": symptom})).alerts[0]
+    alert = view_of(signals(**outage(symptom))).alerts[0]
     assert ("DNS" in alert.advice) == (symptom == "no_response")
 
 
@@ -329,7 +332,7 @@ def rows(page) -> list[str]:
 @pytest.mark.parametrize(
     ("state", "breaker", "has_failed", "tones"),
     [
-        ("active", "closed", True, ["warn"]),
+        ("active", "closed", True, ["bad"]),
         ("active", "open", True, ["bad"]),
         ("disabled", "open", True, ["bad"]),
         ("disabled", "closed", False, ["bad"]),
@@ -366,7 +369,7 @@ async def test_recover_is_not_offered_for_an_endpoint_that_a_user_disabled(harne
     assert not [link for link in page.values("href") if link.startswith("/console/recoveries")]
 
 
-async def test_noisy_customer_gets_one_row_and_hides_no_other(harness, browser):
+async def test_noisy_customer_hides_no_other(harness, browser):
     other = await create_organization(harness.relay, "acct_other", ("zed",))
     other.act_in("zed")
     await harness.relay.create()
@@ -375,15 +378,15 @@ async def test_noisy_customer_gets_one_row_and_hides_no_other(harness, browser):
         organization.act_in(uid)
         await harness.relay.create()
     await harness.relay.sql(
-        "update endpoint_state s set first_failed_at = e.created_at, last_error = 'tls_certificate'"
+        "update endpoint_state s set failing_since = e.created_at, last_error = 'tls_certificate'"
         " from endpoints e where e.id = s.endpoint_id"
     )
     await pass_time(harness.relay, timedelta(minutes=3))
     await browser.sign_in(organization.secret)
     page = await browser.get("/console/")
     listed = [re.search(r"tenant=(\w+)", each)[1] for each in rows(page)]
-    assert sorted(listed) == sorted(organization.customers[uid] for uid in ("ada", "bob"))
-    assert page.values("data-cause") == ["tls_certificate"] * 2
+    assert set(listed[:2]) == {organization.customers[uid] for uid in ("ada", "bob")}
+    assert page.values("data-cause") == ["tls_certificate"] * MAX_ROWS
 
 
 async def test_one_failed_request_at_a_customer_needs_no_attention(harness, browser):
@@ -406,7 +409,9 @@ async def test_list_that_is_cut_short_hides_no_failing_endpoint(harness, browser
     await fail(harness.relay)
     await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")
-    assert (page.values("data-alert"), len(rows(page))) == (["dispatcher", "failing", "more"], 1)
+    assert page.values("data-alert") == ["dispatcher", "more"]
+    (row,) = rows(await browser.get("/console/endpoints"))
+    assert re.findall(r'class="state (\w+)"', row) == ["bad"]
 
 
 async def test_long_table_is_cut_and_a_reader_gets_no_recover_button(harness, browser):

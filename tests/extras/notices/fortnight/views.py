@@ -65,5 +65,4 @@ class Views:
         options = {"headers": [bearer(key)], "timeout": DEADLINE, "trust_env": False, "verify": NO_CA_CONTEXT}
         with httpx.Client(base_url=self.url, **options) as http:
             response = list_problems(Reader(ApiClient(http), None, OutputRedactor(key, payloads=False)))
-        unhealthy = [endpoint for endpoint in response["unhealthy_endpoints"] if endpoint["state"] != "paused"]
-        return json.dumps([response["problems"], unhealthy])
+        return json.dumps(response["problems"])

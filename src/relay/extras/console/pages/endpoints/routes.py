@@ -10,6 +10,7 @@ from starlette.routing import Route
 from relay.domain import ids
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.options import SECTIONS
+from relay.domain.endpoints.status import EndpointStatus
 from relay.extras.console.catalog import find_source
 from relay.extras.console.charts import RANGE, load_charts
 from relay.extras.console.flash_messages import FLASH_PARAMETER
@@ -37,12 +38,12 @@ from relay.transports.registry import DRIVERS
 from relay.web.problems import ProblemError
 
 FILTERS = ("search", "state", "source")
-FAILING = "failing"
 PAGE_SIZE = 25
 RECENT_EVENTS = 10
 
 _AFTER_REPAIR = ("endpoint_repaired", "endpoint_resumed", "transformation_saved", "transformation_removed")
-_STATES = {"": "All", FAILING: "Failing", "paused": "Paused", "disabled": "Disabled"}
+_TABS = (EndpointStatus.FAILING, EndpointStatus.PAUSED, EndpointStatus.DISABLED)
+_STATES = {"": "All"} | {status.value: wording.ENDPOINT_STATUSES[status].label for status in _TABS}
 
 
 async def show_endpoints(visit: PageVisit) -> Response:
@@ -73,7 +74,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
 
 async def _list(visit: PageVisit, listing: ListRequest, tenant: str) -> EndpointPage:
     # "Failing" is not one of the API's states. It selects the active endpoints whose deliveries fail.
-    is_failing = listing.fields["state"] == FAILING
+    is_failing = listing.fields["state"] == EndpointStatus.FAILING
     fields = {name: listing.fields[name] for name in FILTERS}
     if is_failing:
         fields["state"] = "active"

@@ -10,7 +10,7 @@ from starlette.routing import Route
 
 from relay.extras.console.charts import COUNTED_RANGES, RANGE, load_charts
 from relay.extras.console.feeds import ServerSentEvent
-from relay.extras.console.pages.overview.view import MAX_ROWS, Overview, overview
+from relay.extras.console.pages.overview.view import Overview, overview, shown_endpoints
 from relay.extras.console.pages.start.progress import is_first_run
 from relay.extras.console.pages.start.routes import show_start
 from relay.extras.console.rendering import render
@@ -18,14 +18,10 @@ from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.notices.services.service import has_recipient
 from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
+from relay.services.endpoints.health import summarize_endpoints
 from relay.services.search import label_tenants
 from relay.services.signals.delivery_counts import count_recent_deliveries
-from relay.services.signals.service import (
-    SignalsQuery,
-    find_troubled_endpoints,
-    find_vendor_dead_letters,
-    read_signals,
-)
+from relay.services.signals.service import SignalsQuery, find_vendor_dead_letters, read_signals
 from relay.store.backup.status import BackupStore
 from relay.store.db.snapshots import SnapshotStore
 
@@ -50,8 +46,7 @@ async def _load(visit: PageVisit) -> Overview:
     return overview(
         visit.caller.tenant,
         signals,
-        # The extra row shows whether there are more than the page can list.
-        troubled=await find_troubled_endpoints(visit.client, signals.problems, MAX_ROWS + 1),
+        await summarize_endpoints(visit.client, shown_endpoints(signals)),
         with_vendor_dead_letters=await find_vendor_dead_letters(visit.client, 1) if has_dead_letters else (),
         has_no_customer=has_dead_letters and await _latest_unrouted_has_no_customer(visit),
         backups=await visit.deps.services.store(BackupStore).status() if visit.is_operator else None,

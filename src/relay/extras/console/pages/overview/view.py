@@ -1,15 +1,14 @@
 """Build the overview: what needs action, the backlog and the health signals.
 
-`signals` is the tenant's health report, and its open `problems` decide what is wrong with the traffic. `troubled` lists
-the endpoints that have a problem, or are failing or blocked. The `verdict` of an organization's customers is `page`
-(critical) if many of them fail at once.
+`signals` is the tenant's health report, and its open `problems` decide what is wrong with the traffic. A grouped
+problem is a row of a table, and any other is an alert. `endpoints` has the summaries of the `shown_endpoints`, by ID.
 
 Values are rounded to their displayed precision, so two overviews that look the same compare equal.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -18,11 +17,11 @@ from urllib.parse import urlencode
 from relay.domain import ids
 from relay.domain.backups import BackupState, BackupStatus
 from relay.domain.disk import DiskState, DiskStatus
+from relay.domain.endpoints.status import classify_endpoint
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import ProducerError
-from relay.domain.notices.summary import is_grouped
+from relay.domain.notices.summary import Severity
 from relay.domain.plurals import inflect
-from relay.domain.quorum import NO_QUORUM
 from relay.domain.snapshots import OldSnapshot
 from relay.extras.console.links import tenant_url
 from relay.extras.console.pages.overview.signals import (
@@ -33,9 +32,9 @@ from relay.extras.console.pages.overview.signals import (
     inflow_card,
     oldest_card,
 )
-from relay.extras.ui.wording import FAILING, Status, endpoint_label
-from relay.services.signals.problems import OpenProblemShown, has_failed_long_enough
-from relay.services.signals.service import CustomersShown, LimitedBacklogShown, SignalsShown
+from relay.extras.ui.wording import ENDPOINT_STATUSES, Status, endpoint_label
+from relay.services.signals.problems import OpenProblemShown
+from relay.services.signals.service import LimitedBacklogShown, SignalsShown
 from relay.store.endpoints.health import EndpointSummary
 from relay.wording import snapshots
 from relay.wording.backups import backup_title, describe_backups
@@ -43,7 +42,7 @@ from relay.wording.causes import DISABLED_BY_USER, cause
 from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
 from relay.wording.limits import DISABLED, PAUSED
-from relay.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
+from relay.wording.signals import describe_customers, format_count, format_seconds
 
 ENDPOINTS = "/console/endpoints"
 
@@ -82,6 +81,7 @@ class Link(NamedTuple):
 _VENDORS_DO_NOT_RESEND = "A vendor will not send its events again, because Relay accepted them."
 
 _VIEW_SETTINGS = Link("View settings", "/console/settings")
+_RECOVER = Link("Recover", "/console/recoveries")
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +115,7 @@ class Row:
     customer: Link | None
     status: Status
     error: str | None
-    since: str | None
+    since: str
     pending: int
     dead: int
     dead_url: str
@@ -137,6 +137,7 @@ class Overview:
     """The content of the overview page.
 
     `rows` is the table of endpoints below the alert whose kind is `failing`, and `more` links to the rest of them.
+    `commands` has the title and the command of every open problem.
     `holds` counts the blocked endpoints by reason. `limited` has the backlogs that an endpoint's own limits cause,
     and `more_limited` counts those that are not listed.
     `commit`, `oldest` and `inflow` are the health signals. `customer_letters` counts the customers' new dead letters.
@@ -146,6 +147,7 @@ class Overview:
     alerts: Sequence[Alert]
     rows: Sequence[Row]
     more: Link | None
+    commands: Sequence[tuple[str, str]]
     backlog: Sequence[Statistic]
     holds: Sequence[Link]
     limited: Sequence[tuple[Link, LimitedBacklogShown]]
@@ -167,7 +169,7 @@ class Overview:
 def overview(
     tenant: str,
     signals: SignalsShown,
-    troubled: Sequence[EndpointSummary] = (),
+    endpoints: Mapping[str, EndpointSummary],
     with_vendor_dead_letters: Sequence[str] = (),
     *,
     disk: DiskStatus | None = None,
@@ -182,16 +184,15 @@ def overview(
     snapshot to warn about.
     """
     customers, processes = signals.customers, signals.processes
-    rows = _rows(tenant, signals, troubled)
-    failing_customers = None  # It is set only if some customers have failed for long enough to need action.
-    if customers is not None and customers.failing > _count_briefly_failing_customers(tenant, signals, troubled):
-        failing_customers = customers
+    grouped = _grouped(signals)
+    # An endpoint that was just deleted has no summary.
+    rows = [_row(tenant, problem, endpoints[key]) for key, problem in grouped.items() if key in endpoints][:MAX_ROWS]
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
     disk_card = None if disk is None else _disk_card(disk)
     alerts = [
         *_disk_alerts(disk_card),
         *_process_alerts(signals),
-        *_failure_alerts(failing_customers, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
+        *_table_alerts(signals, rows, has_vendor_letters=bool(with_vendor_dead_letters)),
         *_problem_alerts(tenant, signals, has_no_customer=has_no_customer),
         *_backup_alerts(backups),
         *_snapshot_alerts(snapshot),
@@ -202,11 +203,12 @@ def overview(
     return Overview(
         is_organization=customers is not None,
         alerts=sorted(alerts, key=lambda alert: alert.tone != "bad"),  # Critical alerts come first.
-        rows=rows[:MAX_ROWS],
-        more=_view_all_link(failing_customers, rows),
+        rows=rows,
+        more=_view_all_link(signals),
+        commands=[(problem.title, problem.command) for problem in signals.problems],
         backlog=_backlog(signals),
         holds=_holds(signals),
-        limited=[(_limited_link(tenant, backlog, troubled), backlog) for backlog in listed_backlogs],
+        limited=[(_limited_link(tenant, backlog, endpoints), backlog) for backlog in listed_backlogs],
         more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
         disk=disk_card,
         backups=None if backups is None or backups.state is BackupState.EXTERNAL else describe_backups(backups),
@@ -218,80 +220,29 @@ def overview(
     )
 
 
-def _rows(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> list[Row]:
-    """Return a row for each of the tenant's own endpoints, then one for each customer. The most severe come first."""
-    rows = []
-    for endpoint in troubled:
-        if status := _status(tenant, endpoint, signals):
-            error = _error(tenant, endpoint, signals)
-            rows.append(_row(tenant, endpoint, status, error))
-    rows.sort(key=_row_order)
-    # Keep only the most severe row of each customer.
-    first: dict[Link, Row] = {}
-    for row in rows:
-        first.setdefault(row.customer or row.endpoint, row)
-    return list(first.values())
+def shown_endpoints(signals: SignalsShown) -> list[str]:
+    """Return the IDs of the endpoints that get a row, or a notice about a limit."""
+    limited = [backlog.endpoint_id for backlog in signals.limited_backlogs[:MAX_BACKLOGS]]
+    return list(_grouped(signals))[:MAX_ROWS] + limited
 
 
-def _row_order(row: Row) -> tuple[bool, bool, int, Link]:
-    """Sort the tenant's own endpoints first, then critical ones, then by the most undelivered events, then by name."""
-    return row.customer is not None, row.status.tone != "bad", -(row.pending + row.dead + row.skipped), row.endpoint
+def _grouped(signals: SignalsShown) -> dict[str, OpenProblemShown]:
+    """Return each endpoint's first grouped problem, by the endpoint's ID."""
+    first: dict[str, OpenProblemShown] = {}
+    for problem in signals.problems:
+        if problem.is_grouped and problem.subject_id:
+            first.setdefault(problem.subject_id, problem)
+    return first
 
 
-def _status(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> Status | None:
-    """Return the status of an endpoint's row, or None if it needs none."""
-    problems = [problem for problem in signals.problems if problem.subject_id == _id(endpoint)]
-    # The table shows the "grouped" kinds: disabled, failing and dead letters. Other problems get their own alert.
-    kinds = [problem.kind for problem in problems if is_grouped(problem.kind, blocks_events=problem.blocks_events)]
-    if not problems and (endpoint.tenant != tenant or signals.problems_incomplete):
-        kinds = _unlisted_kinds(endpoint, signals)
-    if Kind.ENDPOINT_DISABLED in kinds:
-        return Status("Disabled", "bad")
-    if Kind.ENDPOINT_FAILING in kinds:
-        return FAILING if endpoint.has_open_breaker or endpoint.dead else FAILING._replace(tone="warn")
-    return Status("Missing events" if endpoint.skipped else "Has dead letters", "warn") if kinds else None
-
-
-def _unlisted_kinds(endpoint: EndpointSummary, signals: SignalsShown) -> list[str]:
-    """Classify an endpoint that `signals.problems` omits, because it is a customer's or that list is cut short."""
-    if endpoint.state == DISABLED:
-        return [Kind.ENDPOINT_DISABLED]
-    if endpoint.failing_since is None or endpoint.state == PAUSED:
-        return []
-    is_widespread = signals.customers is not None and signals.customers.verdict == "page"
-    has_lasted = has_failed_long_enough(endpoint.failing_since, datetime.fromisoformat(signals.at))
-    return [Kind.ENDPOINT_FAILING] if is_widespread or has_lasted else []
-
-
-def _count_briefly_failing_customers(tenant: str, signals: SignalsShown, troubled: Sequence[EndpointSummary]) -> int:
-    """Count the customers that have a failing endpoint in `troubled`, but no endpoint that needs a row."""
-    brief, lasting = set(), set()
-    for endpoint in troubled:
-        if _status(tenant, endpoint, signals):
-            lasting.add(endpoint.tenant)
-        elif endpoint.failing_since and endpoint.state != PAUSED:
-            brief.add(endpoint.tenant)
-    return len(brief - lasting - {tenant})
-
-
-def _error(tenant: str, endpoint: EndpointSummary, signals: SignalsShown) -> str | None:
-    """Return a failing endpoint's last error, or else the most common reason of its new dead letters."""
-    if endpoint.failing_since and endpoint.last_error:
-        return endpoint.last_error
-    for inflow in signals.dead_letter_inflow.data:
-        if inflow.letters and (tenant, inflow.consumer) == (endpoint.tenant, endpoint.name):
-            return max(inflow.reasons, key=inflow.reasons.__getitem__)
-    return None
-
-
-def _row(tenant: str, endpoint: EndpointSummary, status: Status, error: str | None) -> Row:
+def _row(tenant: str, problem: OpenProblemShown, endpoint: EndpointSummary) -> Row:
     customer = None if endpoint.tenant == tenant else endpoint.tenant
     return Row(
-        endpoint=Link(endpoint_label(endpoint), tenant_url(f"{ENDPOINTS}/{_id(endpoint)}", customer)),
+        endpoint=Link(endpoint_label(endpoint), tenant_url(f"{ENDPOINTS}/{problem.subject_id}", customer)),
         customer=Link(endpoint.tenant_name, tenant_url(ENDPOINTS, customer)) if customer else None,
-        status=status,
-        error=error,
-        since=endpoint.failing_since.isoformat() if endpoint.failing_since else None,
+        status=ENDPOINT_STATUSES[classify_endpoint(endpoint.state, endpoint.failing_since)],
+        error=problem.last_error,
+        since=problem.since,
         pending=endpoint.pending,
         dead=endpoint.dead,
         skipped=endpoint.skipped,
@@ -300,15 +251,19 @@ def _row(tenant: str, endpoint: EndpointSummary, status: Status, error: str | No
     )
 
 
-def _id(endpoint: EndpointSummary) -> str:
-    return ids.write(ids.ENDPOINT, endpoint.id)
-
-
-def _view_all_link(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
-    listed_customers = [row for row in rows[:MAX_ROWS] if row.customer is not None]
-    if customers and customers.failing > len(listed_customers):
+def _view_all_link(signals: SignalsShown) -> Link | None:
+    has_more_rows = len(_grouped(signals)) > MAX_ROWS
+    if signals.customers and signals.customers.failing and (has_more_rows or _widespread_failure(signals)):
         return Link("View all failing customers", "/console/customers/failing")
-    return Link("View all endpoints", ENDPOINTS) if len(rows) > MAX_ROWS else None
+    return Link("View all endpoints", ENDPOINTS) if has_more_rows else None
+
+
+def _widespread_failure(signals: SignalsShown) -> OpenProblemShown | None:
+    return next((problem for problem in signals.problems if problem.kind == Kind.WIDESPREAD_FAILURE), None)
+
+
+def _tone(*problems: OpenProblemShown) -> str:
+    return "bad" if any(problem.severity is Severity.CRITICAL for problem in problems) else "warn"
 
 
 def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
@@ -340,43 +295,33 @@ def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:
             yield Alert("totals", "warn", title, _VIEW_SETTINGS, advice)
 
 
-def _failure_alerts(
-    customers: CustomersShown | None, rows: Sequence[Row], *, has_vendor_letters: bool
-) -> Iterator[Alert]:
-    """Yield the alert above the table of endpoints. `customers` is None unless some have lasting failures.
-
-    Failing customers are critical only if many fail at once. A few must fix their own endpoints, so they are a warning.
-    """
-    own_rows = [row for row in rows if row.customer is None]
-    advice = "Fix the cause. Waiting events follow by themselves. If any are missing, recover them."
-    if not all(row.is_recoverable for row in rows):
-        advice += f" {cause(DISABLED_BY_USER).operator}"
-    if has_vendor_letters:
-        advice += f" {_VENDORS_DO_NOT_RESEND}"
-    recover = Link("Recover", "/console/recoveries")
-    is_widespread = customers is not None and customers.verdict == "page"
-    if customers and (is_widespread or not own_rows):
-        title = describe_customers(customers.active, customers.failing, None)
-        if is_widespread:
-            advice = f"{suggest_remedy(customers.shared_symptom)}, then recover."
-            yield Alert("failing", "bad", title, recover, advice, customers.common_error)
-        else:
-            yield Alert("failing", "warn", title, Link("View customers", "/console/customers/failing"))
+def _table_alerts(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
+    """Yield the alert above the table of endpoints. A widespread failure takes its place."""
+    if outage := _widespread_failure(signals):
+        yield Alert("failing", _tone(outage), outage.title, _RECOVER, outage.advice, outage.last_error)
     elif rows:
-        tone = "bad" if any(row.status.tone == "bad" for row in own_rows) else "warn"
-        number = f"More than {MAX_ROWS} endpoints" if len(rows) > MAX_ROWS else _count(len(rows), "endpoint")
-        action = recover if any(row.is_recoverable for row in rows) else Link("View endpoint", rows[0].endpoint.url)
-        yield Alert("failing", tone, f"{number} {inflect(len(rows), 'needs', 'need')} attention", action, advice)
+        advice = "Fix the cause. Waiting events follow by themselves. If any are missing, recover them."
+        if not all(row.is_recoverable for row in rows):
+            advice += f" {cause(DISABLED_BY_USER).operator}"
+        if has_vendor_letters:
+            advice += f" {_VENDORS_DO_NOT_RESEND}"
+        if (customers := signals.customers) and customers.failing:
+            advice = f"{describe_customers(customers.active, customers.failing, None)}. {advice}"
+        grouped = _grouped(signals).values()
+        at_least = "At least " if signals.problems_incomplete else ""
+        title = f"{at_least}{_count(len(grouped), 'endpoint')} {inflect(len(grouped), 'needs', 'need')} attention"
+        action = _RECOVER if any(row.is_recoverable for row in rows) else Link("View endpoint", rows[0].endpoint.url)
+        yield Alert("failing", _tone(*grouped), title, action, advice)
 
 
 def _dead_letter_notes(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_letters: bool) -> Iterator[Alert]:
     """Yield a note about dead letters, unless an alert or a row already shows some.
 
-    For example, the dead letters of a customer or of a paused endpoint may have no alert or row.
+    For example, the dead letters of a paused endpoint may have no alert or row.
     """
     dead = signals.depth.dead
     has_problem = any(problem.blocks_events or _is_unrouted(problem) for problem in signals.problems)
-    if dead and not has_problem and not any(row.dead for row in rows):
+    if dead and not has_problem and not any(row.dead or row.skipped for row in rows):
         title = f"{_format_capped(dead, signals)} dead {inflect(dead, 'letter is', 'letters are')} waiting"
         advice = _VENDORS_DO_NOT_RESEND if has_vendor_letters else "Relay does not retry them until you resend them."
         yield Alert("dead", "note", title, Link("Review", DEAD_LETTERS), advice)
@@ -389,9 +334,7 @@ def _is_unrouted(problem: OpenProblemShown) -> bool:
 
 def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool) -> Iterator[Alert]:
     """Yield the open problems, except those that the table shows."""
-    problems = [
-        problem for problem in signals.problems if not is_grouped(problem.kind, blocks_events=problem.blocks_events)
-    ]
+    problems = [each for each in signals.problems if not each.is_grouped and each.kind != Kind.WIDESPREAD_FAILURE]
     for problem in problems[:MAX_PROBLEMS]:
         link = _problem_link(problem)
         link = link._replace(url=tenant_url(link.url, None if problem.tenant == tenant else problem.tenant))
@@ -402,11 +345,10 @@ def _problem_alerts(tenant: str, signals: SignalsShown, *, has_no_customer: bool
                 "Enable or add an endpoint, or publish it again with Relay-Tenant."
             )
         kind = "blocked" if problem.blocks_events else problem.kind
-        is_critical = problem.blocks_events or problem.cause == NO_QUORUM
-        yield Alert(kind, "bad" if is_critical else "warn", problem.title, link, advice)
+        yield Alert(kind, _tone(problem), problem.title, link, advice)
     if len(problems) > MAX_PROBLEMS or signals.problems_incomplete:
         link = Link("View endpoints", ENDPOINTS)
-        yield Alert("more", "warn", "This list is incomplete", link, "Run relay doctor to check for more problems.")
+        yield Alert("more", "warn", "This list is incomplete", link, "Endpoints shows the status of every endpoint.")
 
 
 def _problem_link(problem: OpenProblemShown) -> Link:
@@ -464,9 +406,9 @@ def _holds(signals: SignalsShown) -> list[Link]:
     return links
 
 
-def _limited_link(tenant: str, backlog: LimitedBacklogShown, troubled: Sequence[EndpointSummary]) -> Link:
-    labels = {_id(endpoint): endpoint_label(endpoint) for endpoint in troubled}
-    name = labels.get(backlog.endpoint_id, backlog.consumer)
+def _limited_link(tenant: str, backlog: LimitedBacklogShown, endpoints: Mapping[str, EndpointSummary]) -> Link:
+    endpoint = endpoints.get(backlog.endpoint_id)
+    name = endpoint_label(endpoint) if endpoint else backlog.consumer
     url = f"{ENDPOINTS}/{backlog.endpoint_id}"
     if backlog.tenant == tenant:
         return Link(name, url)
