@@ -89,9 +89,9 @@ run-portal: $(RUNTIME)  ## Start Relay with a sample organization, and print a l
 	$(BIN)/relay up --dev --demo-portal
 
 .PHONY: test-tools
-test-tools: .tools/apache .tools/catalog .tools/debian .tools/github .tools/mcp-events .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/ssh .tools/svix .tools/typescript .tools/webkit  ## Download the programs that the tests need (Chromium, Prometheus and others)
+test-tools: .tools/apache .tools/catalog .tools/debian .tools/github .tools/mcp-events .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/ssh .tools/svix .tools/typescript .tools/typescript-application .tools/webkit  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/catalog .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/engine .tools/image-wheels .tools/server: | $(DEV)
+.tools/catalog .tools/npm .tools/schemathesis .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/typescript-application .tools/vendors .tools/handlers .tools/github .tools/ssh .tools/engine .tools/image-wheels .tools/server: | $(DEV)
 .tools/mcp-events: examples/mcp-events/package-lock.json | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
 .tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml

@@ -26,6 +26,7 @@ nav:
       - concepts.md
       - tutorials/send-webhooks.md
       - tutorials/build-an-application.md
+      - tutorials/build-a-typescript-application.md
       - tutorials/receive-webhooks.md
       - tutorials/set-up-a-server.md
       - guides/publishing.md

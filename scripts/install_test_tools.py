@@ -156,6 +156,20 @@ SVIX_JAVA_SDK = "com.svix:svix:1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
 CATALOG_NPM_PACKAGES = ("@sinclair/typebox@0.34.52", "zod@4.6.7")
 CATALOG_PYTHON_PACKAGES = ("datamodel-code-generator==0.118.0", "openapi-spec-validator==0.9.0")
+# The packages of docs/tutorials/build-a-typescript-application.md, and the drivers that the outbox guide names.
+APPLICATION_NPM_PACKAGES = (
+    "@electric-sql/pglite@0.6.4",
+    "@types/node@24.10.1",
+    "@types/pg@8.23.1",
+    "drizzle-orm@0.45.4",
+    "openapi-typescript@7.13.0",
+    "pg@8.23.1",
+    "postgres@4.4.0",
+    "typescript@5.9.3",
+    "vitest@5.1.2",
+    "zod@4.6.7",
+    "zod-openapi@6.0.3",
+)
 GITHUB_OPENAPI = "@octokit/openapi@24.0.0"
 ASYNCSSH = "asyncssh==2.25.0"
 
@@ -344,6 +358,10 @@ def install_catalog(target: Path) -> None:
     npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *CATALOG_NPM_PACKAGES)
 
 
+def install_typescript_application(target: Path) -> None:
+    npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *APPLICATION_NPM_PACKAGES)
+
+
 def install_vendors(target: Path) -> None:
     """Install the vendors' large SDKs. The development lock has the other packages that their verifiers import."""
     run(
@@ -430,6 +448,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "ssh": install_ssh,
     "svix": install_svix,
     "typescript": partial(install_npm_lock, "clients/typescript"),
+    "typescript-application": install_typescript_application,
     "vendors": install_vendors,
     "webkit": install_webkit,
     "wheels": download_wheels,

@@ -1,4 +1,5 @@
 import { type Bytes, toBase64, utf8 } from "./bytes.js";
+import type { BatchItem, EventOptions, EventPayload, EventType } from "./catalog.js";
 import { type ConsumeOptions, Consumer, type Message } from "./consumer.js";
 import { APIError, RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
@@ -30,8 +31,8 @@ const KEYED_PATH = new RegExp(
     "|receipts/[^/]+/redrive|deliveries/[^/]+/(cancel|redrive|send-now))$",
 );
 
-/** A client for one Relay installation. */
-export class Relay {
+/** A client for one Relay installation. `Webhooks` is the `webhooks` type that openapi-typescript generates. */
+export class Relay<Webhooks = any> {
   declare readonly customers: Customers;
   declare readonly endpoints: Endpoints;
   declare readonly eventTypes: EventTypes;
@@ -70,9 +71,13 @@ export class Relay {
    *
    * Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
    */
-  async send(type: string, payload: unknown, options?: Nullable<SendOptions> | null): Promise<Accepted> {
+  async send<Type extends EventType<Webhooks>, Envelope extends boolean = false>(
+    type: Type,
+    payload: EventPayload<Webhooks, Type, Envelope>,
+    options?: EventOptions<Webhooks, SendOptions, Envelope> | null,
+  ): Promise<Accepted> {
     checkOptions(options, [...EVENT_OPTIONS, "contentType", "signal"]);
-    const given = { ...options }; // The caller may reuse the object while this call waits.
+    const given: Nullable<SendOptions> = { ...options }; // The caller may reuse the object while this call waits.
     const key = options?.idempotencyKey ?? crypto.randomUUID();
     const headers = {
       // Relay reads a key that starts with a quote as a quoted string.
@@ -94,11 +99,12 @@ export class Relay {
   }
 
   /** Publish up to 1,000 JSON events, and return a result for each. Check them all: a failed event does not throw. */
-  async sendBatch(events: readonly Nullable<BatchEvent>[], options?: CallOptions | null): Promise<BatchResult[]> {
+  async sendBatch(events: readonly BatchItem<Webhooks>[], options?: CallOptions | null): Promise<BatchResult[]> {
     checkOptions(options, CALL_OPTIONS);
     events.forEach((event) => checkOptions(event, ["type", "payload", ...EVENT_OPTIONS]));
     const count = events.length;
-    const response = await this.#publish("/v1/events/batch", encodeBatch(events, this.#encoder), { ...options });
+    const body = encodeBatch(events as readonly Nullable<BatchEvent>[], this.#encoder);
+    const response = await this.#publish("/v1/events/batch", body, { ...options });
     const { data } = response as { data: BatchResult[] };
     if (count && data?.length === 0) throw new APIError(202, { detail: "Unexpected response: it has no results." });
     return data;

@@ -35,8 +35,7 @@ export async function encodeEvent(
   if (!isJson && OTHER_FORMAT.test(contentType)) {
     throw new TypeError(`The client cannot serialize a payload as ${contentType}. Pass text or bytes.`);
   }
-  warnIfEncoded(type, payload);
-  return { body: utf8(wrap(type, timestamp, toJson(payload, "payload", encoder))), contentType, timestamp };
+  return { body: utf8(wrap(type, timestamp, encodeJson(type, payload, encoder))), contentType, timestamp };
 }
 
 export function encodeBatch(events: readonly Nullable<BatchEvent>[], encoder?: Encoder | null): Bytes {
@@ -59,6 +58,14 @@ export function encodeBatch(events: readonly Nullable<BatchEvent>[], encoder?: E
     return `${fields.slice(0, -1)},"payload":${wrap(type, envelopeTime(event), data)}}`;
   });
   return utf8(`[${items.join(",")}]`);
+}
+
+/** Return a payload's JSON text. Bytes must already be JSON. */
+export function encodeJson(type: string, payload: unknown, encoder?: Encoder | null): string {
+  const bytes = RAW_TAG.test(tagOf(payload)) && copyBytes(payload);
+  if (bytes) return readJson(bytes);
+  warnIfEncoded(type, payload);
+  return toJson(payload, "payload", encoder);
 }
 
 /** Warn once for each type whose payload is already JSON text. A receiver may expect a string, so it is still sent. */
@@ -86,7 +93,7 @@ function wrap(type: string, timestamp: string | undefined, data: string): string
 }
 
 /** Return the envelope's time, or nothing if the event has no envelope. */
-function envelopeTime({ envelope, timestamp, idempotencyKey }: Nullable<SendOptions>): string | undefined {
+export function envelopeTime({ envelope, timestamp, idempotencyKey }: Nullable<SendOptions>): string | undefined {
   if (!envelope) return undefined;
   if (timestamp == null && idempotencyKey != null) {
     throw new TypeError(
@@ -133,6 +140,6 @@ function readJson(bytes: Bytes): string {
     JSON.parse(text);
     return text;
   } catch (cause) {
-    throw new TypeError("The payload of an envelope must be valid JSON in UTF-8.", { cause });
+    throw new TypeError("In an envelope or the outbox, the payload must be valid JSON in UTF-8.", { cause });
   }
 }

@@ -48,21 +48,18 @@ def stop(forwarder):
     return forwarder.wait_for(lambda line: line["status"] == "stopped", WAIT_SECONDS, "has stopped")
 
 
-async def test_the_guide(running, receiver, db, shared_dsn, project):
+async def test_the_guide(running, receiver, db, shared_dsn):
     add_endpoint(running.gateway, receiver.url(), ordering="key")
     db.execute(run_outbox(running, "schema"))
     db.execute("create table orders as select 1042 as id, 'new' as status")
     db.execute(block(GUIDE, "select relay_enqueue").text)
-    (project / "guide.mts").write_text(block(GUIDE, "import pg").text)
-    options = {"cwd": project, "env": {"DATABASE_URL": shared_dsn}, "timeout": WAIT_SECONDS}
-    await asyncio.to_thread(subprocess.run, [node(), "guide.mts"], check=True, **options)
     db.execute("drop function if exists order_updated")
     db.execute(block(GUIDE, "create trigger").text)
     db.execute("update orders set status = 'lost'")
     forwarder = running.installation.forward(shared_dsn)
-    await running.wait_until_delivered(3, WAIT_SECONDS)
-    assert receiver.bodies() == [b'{"order": 1042}', b'{"order":1042}', b'{"id":1042,"status":"lost"}']
-    assert stop(forwarder)["forwarded"] == 3
+    await running.wait_until_delivered(2, WAIT_SECONDS)
+    assert receiver.bodies() == [b'{"order": 1042}', b'{"id":1042,"status":"lost"}']
+    assert stop(forwarder)["forwarded"] == 2
 
     claim = block(GUIDE, "insert into relay_inbox").text
     assert [psycopg.RawCursor(db).execute(claim, [each]).rowcount for each in "aab"] == [1, 0, 1]

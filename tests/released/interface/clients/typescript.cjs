@@ -30,6 +30,8 @@ function describe(path, type, isInput) {
     for (const member of type.types) describe(path, member, isInput);
   } else if (type.flags & ts.TypeFlags.Instantiable) {
     add(path); // It depends on the route, whose types the OpenAPI snapshot covers.
+    const constraint = type.isTypeParameter() && type.getConstraint();
+    if (isInput && constraint?.flags & ts.TypeFlags.String) describe(path, constraint, isInput);
   } else if (!(type.flags & ts.TypeFlags.StructuredType) || checker.isTupleType(type)) {
     add(`${path} can be ${checker.typeToString(type)}`);
   } else if (type.symbol?.flags & ts.SymbolFlags.Class || (isBuiltIn(type.symbol) && type.symbol.name !== "__type")) {
@@ -74,10 +76,12 @@ for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(pr
   add(name, isValue ? "value" : "type");
   if (symbol.flags & ts.SymbolFlags.Class) {
     describeMembers(`class ${name}`, checker.getTypeOfSymbol(symbol), false);
-    describeMembers(name, checker.getDeclaredTypeOfSymbol(symbol), false);
+    // A prototype's type arguments are `any`, as in a program that gives none.
+    describeMembers(name, checker.getTypeOfSymbol(checker.getTypeOfSymbol(symbol).getProperty("prototype")), false);
     describeBases(name, checker.getDeclaredTypeOfSymbol(symbol));
   } else if (!isGenerated(symbol)) {
-    describe(name, isValue ? checker.getTypeOfSymbol(symbol) : checker.getDeclaredTypeOfSymbol(symbol), false);
+    const type = isValue ? checker.getTypeOfSymbol(symbol) : checker.getDeclaredTypeOfSymbol(symbol);
+    if (!(type.flags & ts.TypeFlags.Instantiable)) describe(name, type, false);
   }
 }
 console.log(JSON.stringify(facts));
