@@ -95,6 +95,8 @@ class ScriptPool:
             "transformationsParams": msgspec.Raw(params),
             "event": describe_event(given),
         }
+        if given.platform:
+            webhook["platform"] = given.platform
         now_ms = int(given.now.replace(microsecond=0).timestamp()) * 1000 + given.now.microsecond // 1000
         payload = given.payload.removeprefix(BOM_UTF8)
         call = Call(msgspec.json.encode(webhook), payload, now_ms, given.seed, max_body_bytes, is_preview)

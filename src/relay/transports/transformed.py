@@ -58,6 +58,7 @@ def script_input(
         signature_headers=signature_headers(destination),
         required_headers=headers_from_script(destination),
         is_http=DRIVERS[destination.transport].is_webhook,
+        platform=destination.transport if destination.transport in CHAT_TRANSPORTS else None,
     )
 
 

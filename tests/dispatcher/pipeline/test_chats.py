@@ -20,6 +20,7 @@ from relay.domain.telemetry.events import (
     EndpointThrottled,
     RetriesScheduled,
 )
+from relay.store.history.statuses import EventStatuses
 from relay.transports.interface import Platforms
 from tests.dispatcher.test_redrive import request_redrive, until_attempts
 from tests.support.chats import (
@@ -405,3 +406,22 @@ async def _rows(harness: DispatchHarness, table: str) -> list[Any]:
     async with harness.database.connection() as connection:
         rows: list[Any] = await connection.fetch(f'select t::text as row from "{table}" t')  # noqa: S608 - The name comes from pg_tables.
     return rows
+
+
+async def test_organizations_script_can_cancel_an_event_but_never_runs_for_a_notice(
+    harness: DispatchHarness, receiver: Receiver
+) -> None:
+    url, secret = DISCORD
+    endpoint = await harness.chat(url, secret=secret)
+    notice, event = await harness.notice(endpoint), await harness.event(endpoint)
+    await harness.execute(
+        "insert into tenants (id, name, partition, kind, chat_transformation) "
+        "values ('acct_org', 'Org', 0, 'organization', $1)",
+        "function handler(webhook) { webhook.cancel = true; return webhook; }",
+    )
+    await harness.execute("update tenants set kind = 'customer', parent = 'acct_org' where id = $1", TENANT)
+    async with harness.dispatching(platforms=platforms(receiver)):
+        await harness.until(lambda: closed(harness) == 2)
+    assert len(chat_messages(receiver, CONTROL[url])) == 1
+    statuses = await EventStatuses(harness.database).summarize([TENANT], [notice, event])
+    assert (statuses[notice].canceled, statuses[event].canceled) == (0, 1)

@@ -31,6 +31,7 @@ def test_references():
         ({"kind": TenantKind.CUSTOMER}, "kind"),
         ({"parent": "acct_org"}, "kind"),
         ({"uid": "x"}, "uid"),
+        ({"chat_transformation": "code"}, "chat_transformation"),
         ({**CUSTOMER, "endpoint_defaults": {}}, "endpoint_defaults"),
         ({**CUSTOMER, "operational_events": True}, "operational_events"),
     ],

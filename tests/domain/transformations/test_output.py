@@ -87,6 +87,11 @@ def test_message_that_may_quote_part_of_a_url_token_is_hidden(url):
     assert "sk_1" not in hide_from_customer(Script(""), script_input(url=url), failure).message
 
 
+def test_message_of_a_shared_script_is_always_hidden():
+    failure = ScriptFailure(FailureKind.EXCEPTION, "private")
+    assert "private" not in hide_from_customer(Script("", is_shared=True), script_input(), failure).message
+
+
 def test_only_a_different_url_counts_as_a_choice():
     for properties in ({"url": f"{URL}/a"}, {"url": f"{URL}?a"}):
         assert chooses_url(check(properties), script_input())

@@ -35,6 +35,7 @@ class TenantChange(TypedDict):
     operational_events: NotRequired[bool]
     strict_schemas: NotRequired[bool]
     portal: NotRequired[PortalChange | None]
+    chat_transformation: NotRequired[str | None]
     restrict_customer_keys: NotRequired[bool]
     notification_emails: NotRequired[list[str] | None]
     notify_after_seconds: NotRequired[int | None]
@@ -71,6 +72,7 @@ class TenantShown(TypedDict):
     operational_events: bool
     strict_schemas: bool
     portal: PortalShown | None
+    chat_transformation: str | None
     restrict_customer_keys: bool
     notification_emails: list[str]
     notify_after_seconds: int | None

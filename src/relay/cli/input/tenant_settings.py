@@ -33,6 +33,7 @@ _OTHER_FLAGS = {
     **{f"endpoint_defaults/{name}": flag for name, flag in HMAC_FIELD_OPTIONS.items()},
     **{f"endpoint_defaults/{name}": option.flag for name, option in _EVENT_HEADERS.items()},
     "endpoint_defaults": "--endpoint-defaults",
+    "chat_transformation": "--chat-transformation-file",
     "notification_emails": "--notification-email",
 }
 _SETTING_FLAGS = {(f"limits/{name}" if name in LIMITS else name): setting.flag for name, setting in SETTINGS.items()}
@@ -48,7 +49,7 @@ HELP_SECTIONS = {
     "Notices": ["--notification-email", *_flags_in("emails")],
     "Events": _flags_in("events"),
     "Limits": _flags_in("limits"),
-    "Advanced": ["--endpoint-defaults", *_flags_in("advanced"), "--metadata"],
+    "Advanced": ["--endpoint-defaults", "--chat-transformation-file", *_flags_in("advanced"), "--metadata"],
     f"{OWN_SIGNATURE} of new endpoints": ["--hmac-*", "--event-*-header"],
 }
 """The flags under each heading of `--help`. The groups follow the console's form."""
@@ -87,6 +88,12 @@ _OPTIONS = {
         *hmac_flags(),
         *(click.option(option.flag, metavar="NAME", help=option.description) for option in _EVENT_HEADERS.values()),
     ),
+    "chat_transformation": click.option(
+        "--chat-transformation-file",
+        "chat_transformation",
+        metavar="FILE|-",
+        help="An organization's script that writes the messages of its customers' chats. Use 'none' to remove it.",
+    ),
     "notification_emails": click.option(
         "--notification-email",
         "notification_emails",
@@ -97,7 +104,7 @@ _OPTIONS = {
     **{name: _declared_option(setting) for name, setting in SETTINGS.items()},
 }
 
-_NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas"} | {
+_NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas", "chat_transformation"} | {
     name for name, setting in SETTINGS.items() if setting.organization_only
 }
 

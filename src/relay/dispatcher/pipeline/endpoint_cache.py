@@ -31,7 +31,7 @@ from relay.store.endpoints.destinations import Destinations
 from relay.transports.connector import Connector, Network
 from relay.transports.interface import PreparedDestination
 from relay.transports.message import MessageDestination
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS
 
 MAX_CACHED_ENDPOINTS = 150_000
 """Maximum number of cached endpoints. The least recently used ones are evicted beyond this."""
@@ -58,8 +58,11 @@ class CachedEndpoint:
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
     public_only: bool = False
-    # The full configuration, if the endpoint has or had a script. A retry records that the script is gone.
+    # The full configuration, if the endpoint has or had a script, or may use its organization's. A retry records that
+    # the script is gone.
     scripted: Destination | None = None
+    # For a customer's chat, the organization whose `chat_transformation` can apply.
+    script_organization: str | None = None
     # This replaces `status_rules` for a delivery that has the retry policy for vendors' events.
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
     # The only source whose events the endpoint receives, if it has one.
@@ -172,6 +175,7 @@ class EndpointCache:
         is_handler = is_webhook and found.test_retry is not None
         retry_on_for_vendors = vendor_retry_on(options.retry_on, is_webhook=is_webhook)
         statuses = options.success_statuses
+        is_customers_chat = found.organization is not None and found.transport in CHAT_TRANSPORTS
         return CachedEndpoint(
             endpoint_id=endpoint,
             tenant=found.tenant,
@@ -186,7 +190,8 @@ class EndpointCache:
             connect=_connector_factory(prepared, tokens),
             tls=found.tls,
             public_only=found.public_only,
-            scripted=found if found.had_script else None,
+            scripted=found if found.had_script or is_customers_chat else None,
+            script_organization=found.organization if is_customers_chat else None,
             vendor_status_rules=_shared_status_rules(
                 retry_on_for_vendors, statuses, is_svix, retries_blocked=is_webhook
             ),

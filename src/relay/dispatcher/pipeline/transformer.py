@@ -6,6 +6,9 @@ slow script. The others also return to their queues, which is not a failure.
 
 Every attempt runs the endpoint's current script, and its run is stored before anything is sent. After an error, the
 delivery is requeued or dead-lettered. It is never sent untransformed.
+
+A customer's chat without an enabled script uses its organization's `chat_transformation`, the "shared" script. That is
+read for each claim and never cached, because it can change without a change to the endpoint.
 """
 
 from __future__ import annotations
@@ -28,10 +31,12 @@ from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.request import SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.destination import Destination
+from relay.domain.events.operational import NOTICE_TYPE
+from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.domain.events.size_limit import size_limit
 from relay.domain.runtime import Runtime
 from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public
-from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
+from relay.domain.transformations.runs import SHARED_REVISION, ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Script, ScriptFailure, ScriptOutcome, Transformed
 from relay.portability.resources import max_json_values
 from relay.sandbox.scripts import ScriptPool
@@ -50,6 +55,9 @@ MAX_SLOW_WAITING = 8
 
 MAX_ERROR_LENGTH = 450
 """The length at which a script's error message is cut, so that its line number still fits in `last_error`."""
+
+_RELAYS_OWN_TYPES = (NOTICE_TYPE, TEST_EVENT_TYPE)
+"""A shared script is written for the organization's payloads, so it does not run for these."""
 
 
 class Transformer:
@@ -84,7 +92,7 @@ class Transformer:
         self._waiting: set[InFlightDelivery] = set()
 
     def submit(self, deliveries: Sequence[InFlightDelivery]) -> None:
-        """Take over admitted deliveries whose endpoint has or had a script."""
+        """Take over admitted deliveries whose endpoint has or had a script, or is a customer's chat."""
         self._waiting.update(deliveries)
         self._start(self._read_runs(deliveries))
 
@@ -104,10 +112,12 @@ class Transformer:
         task.add_done_callback(self._tasks.discard)
 
     async def _read_runs(self, deliveries: Sequence[InFlightDelivery]) -> None:
-        """Read the deliveries' earlier script runs in one query, and then start a task for each delivery."""
+        """Read the deliveries' earlier script runs and shared scripts, and then start a task for each delivery."""
+        organizations = {name for delivery in deliveries if (name := delivery.endpoint.script_organization)}
         try:
             async with asyncio.timeout(max(map(self._spare_seconds, deliveries))):
                 runs = await self._runs.read([delivery.claimed.id for delivery in deliveries])
+                shared_scripts = await self._destinations.shared_scripts(organizations)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             for delivery in deliveries:
                 self._requeue(delivery, error)
@@ -117,35 +127,39 @@ class Transformer:
         for delivery in deliveries:
             claimed = delivery.claimed
             previous = find_run(runs.get(claimed.id, ()), generation=claimed.generation, attempt=claimed.attempt)
-            self._start(self._process(delivery, previous))
+            organization = delivery.endpoint.script_organization
+            shared = (
+                shared_scripts.get(organization) if organization and claimed.type not in _RELAYS_OWN_TYPES else None
+            )
+            self._start(self._process(delivery, previous, shared))
 
-    async def _process(self, delivery: InFlightDelivery, previous: ScriptRun | None) -> None:
+    async def _process(self, delivery: InFlightDelivery, previous: ScriptRun | None, shared: Script | None) -> None:
         try:
             if not self._executor.reject_unsendable(delivery, self._runtime.monotonic()):
                 size = len(delivery.claimed.payload)
                 memory_reservation = payload_memory.turn(delivery.endpoint.tenant, size, payload_memory.SANDBOX_WEIGHT)
                 async with asyncio.timeout(self._spare_seconds(delivery)), memory_reservation:
-                    await self._transform(delivery, previous)
+                    await self._transform(delivery, previous, shared)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             self._requeue(delivery, error)
         self._waiting.discard(delivery)
         if delivery.is_finished:
             self._on_settled()
 
-    async def _transform(self, delivery: InFlightDelivery, previous: ScriptRun | None) -> None:
+    async def _transform(self, delivery: InFlightDelivery, previous: ScriptRun | None, shared: Script | None) -> None:
         """Run the script, store the run, and act on its outcome. `previous` is the delivery's last run, if any."""
         claimed, destination = delivery.claimed, delivery.endpoint.scripted
         assert destination is not None, "only endpoints with a script are submitted"
         revision = destination.transformation_revision
-        if revision is None:  # The endpoint no longer has a script.
-            await self._send_untransformed(delivery, previous)
-            return
-        script = await self._scripts.get(destination, revision)
-        if script is None:
+        script = None if revision is None else await self._scripts.get(destination, revision)
+        if revision is not None and script is None:
             detail = f"revision {revision} of the script is no longer stored"
             self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, detail)
             return
-        if script.code == PLACEHOLDER_CODE:  # The Svix-compatible API set up a transformation without code.
+        # The placeholder means that the Svix-compatible API set up a transformation without code.
+        if revision is None or script is None or script.code == PLACEHOLDER_CODE:
+            script, revision = shared, SHARED_REVISION
+        if script is None:
             await self._send_untransformed(delivery, previous)
             return
         given = script_input(destination, claimed, max_json_values())

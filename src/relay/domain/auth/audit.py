@@ -92,7 +92,17 @@ class FieldChange:
 
 
 _SENSITIVE_FIELDS = frozenset(
-    {"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails", "transformation"}
+    {
+        "url",
+        "headers",
+        "tls",
+        "oauth2",
+        "metadata",
+        "portal",
+        "notification_emails",
+        "transformation",
+        "chat_transformation",
+    }
 )
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 

@@ -133,6 +133,8 @@ class TenantConfig:
         ),
     ] = False
     portal: PortalSettings | None = None
+    chat_transformation: str | None = field(default=None, repr=False)
+    """The code of an organization's script for its customers' chats that have no enabled script of their own."""
     svix_id: str | None = None
     """The id that a customer had as an application in Svix, if it was imported."""
     throttle_rate: int | None = None
@@ -251,6 +253,8 @@ def check_config(config: TenantConfig) -> TenantConfig:
         )
     if config.portal is not None and config.kind is not TenantKind.ORGANIZATION:
         raise InvalidTenant("portal", "Only an organization can have portal settings.")
+    if config.chat_transformation is not None and config.kind is not TenantKind.ORGANIZATION:
+        raise InvalidTenant("chat_transformation", "Only an organization has a script for its customers' chats.")
     if config.operational_events and is_customer:
         raise InvalidTenant("operational_events", "A customer's operational events go to its organization.")
     return config

@@ -90,14 +90,14 @@ def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed
 
 
 def hide_from_customer(script: Script, given: ScriptInput, outcome: ScriptOutcome) -> ScriptOutcome:
-    """Replace the error message of an organization's script if it may quote the organization's secrets.
+    """Replace the error message of an organization's script if it may quote its secrets or its shared code.
 
     Masking is not enough, because the message may have only part of a secret, or an encoded one.
     """
     if not isinstance(outcome, ScriptFailure) or script.by_customer:
         return outcome
     can_read_secrets = script.variables or given.params or mask_endpoint_url(given.url) != given.url
-    if can_read_secrets or _quotes_code(script, outcome):
+    if script.is_shared or can_read_secrets or _quotes_code(script, outcome):
         message = f"The provider's script failed ({outcome.kind}). The provider can test it on this event for details."
         return replace(outcome, message=message)
     return outcome

@@ -13,6 +13,9 @@ from hashlib import sha256
 
 from relay.domain.transformations.script import Canceled, ScriptOutcome, Transformed
 
+SHARED_REVISION = 0
+"""The revision in a run of an organization's `chat_transformation`. An endpoint's own revisions start at 1."""
+
 
 class RunResult(StrEnum):
     """The result of a transformation. Nothing is sent unless it is `transformed`."""

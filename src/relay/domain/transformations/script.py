@@ -26,6 +26,8 @@ class Script:
     variables: Mapping[str, str] = field(default_factory=dict, repr=False)
     by_customer: bool = False
     """A customer's script runs only in a confined worker process, which never runs an organization's script."""
+    is_shared: bool = False
+    """Whether it is an organization's `chat_transformation`, which no endpoint owns."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,6 +57,8 @@ class ScriptInput:
     """The headers that the script must set, because the endpoint's `hmac` signs them."""
     is_http: bool = True
     """False for a chat or a queue, where a script cannot change the method, URL or headers."""
+    platform: str | None = None
+    """A chat's transport, such as `slack`."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)

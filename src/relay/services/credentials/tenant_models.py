@@ -29,6 +29,7 @@ from relay.domain.notices.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDR
 from relay.services.credentials.models import Name, TenantId
 from relay.services.credentials.portal_models import PortalChange, PortalShown
 from relay.services.declared_fields import add_fields, validated_type
+from relay.services.endpoints.transformations.models import Code
 from relay.services.fields import FilterText, M, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
@@ -137,6 +138,13 @@ class _TenantFields(RequestModel):
         None, description="Set by an operator for any tenant, or by an organization for its customers."
     )
     portal: PortalChange | None = Field(None, description="An organization's portal settings. Null resets all of them.")
+    chat_transformation: Code | None = Field(
+        None,
+        description=(
+            "An organization's JavaScript that writes the messages of its customers' chats, unless a chat has an "
+            "enabled script of its own. It also applies to existing chats. Customers cannot read it. Null removes it."
+        ),
+    )
     notification_emails: Annotated[list[Address], Field(max_length=MAX_ADDRESSES)] | None = Field(
         None,
         description=(
@@ -159,6 +167,7 @@ _NULLABLE = (
     "endpoint_defaults",
     "limits",
     "portal",
+    "chat_transformation",
     "notification_emails",
     *(name for name in _TOP_LEVEL if SETTINGS[name].nullable),
 )
@@ -207,11 +216,12 @@ class TenantShown(ResponseModel):
     endpoint_defaults: dict[str, Any] | None
     limits: LimitsShown
     portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
+    chat_transformation: str | None = Field(description="An organization's script for its customers' chats.")
     notification_emails: list[str] = Field(examples=[["ops@example.com"]])
     created_at: Timestamp
     warnings: list[str] = Field(
         description="After a change to `endpoint_defaults`: whether retries get shorter, how many endpoints have an "
-        "old value, and what to run.",
+        "old value, and what to run. After a change to `chat_transformation`: how to resend failed messages.",
         examples=[[]],
     )
 
@@ -230,6 +240,7 @@ class TenantShown(ResponseModel):
             metadata=dict(config.metadata),
             endpoint_defaults=None if config.endpoint_defaults is None else dict(config.endpoint_defaults),
             portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
+            chat_transformation=config.chat_transformation,
             notification_emails=list(config.notification_emails),
             created_at=timestamps.write(tenant.created_at),
             warnings=[],

@@ -31,6 +31,7 @@ create table tenants (
     svix_import jsonb,  -- See relay.store.svix.imports.
     external_id_seed uuid not null default gen_random_uuid(),  -- Makes its external ID for AWS roles unguessable.
     applied_fields text[] not null default '{}',  -- The settings in the last `relay apply` that had the section.
+    chat_transformation text,
     constraint tenants_parent_check check ((kind = 'customer') = (parent is not null))
 );
 insert into tenants (id, name, partition) values ('acct_default', 'default', 6);

@@ -11,6 +11,11 @@ cross join lateral (
     select * from transformations t0 where t0.endpoint_id = wanted.endpoint_id and t0.revision = wanted.revision offset 0
 ) t;
 
+-- name: get_chat_transformations
+-- parameters: organizations text[]
+-- index: tenants_pkey
+select t.id, t.chat_transformation from tenants t where t.id = any ($1::text[]) and t.chat_transformation is not null;
+
 -- name: is_by_unrestricted_key
 -- parameters: endpoint id, revision
 -- index: transformations_pkey, endpoints_pkey, tenants_pkey

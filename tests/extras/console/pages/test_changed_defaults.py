@@ -20,3 +20,14 @@ async def test_new_endpoint_gets_the_default_channels_unless_it_has_its_own(harn
         form = (await browser.get("/console/endpoints/new")).form("channels")
         await browser.post("/console/endpoints/new", form | {"url": "https://example.com/", "channels": text})
         assert (await harness.relay.get("/v1/endpoints")).json()["data"][0]["channels"] == expected
+
+
+async def test_organization_saves_keeps_and_removes_its_chat_script(harness, browser):
+    code = "function handler(webhook) {\n  return webhook;\n}\n"
+    tenant, path = "/v1/tenants/acct_default", "/console/settings/tenants/acct_default/settings"
+    await harness.relay.send("PATCH", tenant, {"kind": "organization", "chat_transformation": code})
+    edited = code.replace("return", "webhook.payload = 'Paid';\n  return").strip()
+    for text, expected in ((code, code), (edited, edited), ("", None)):
+        await browser.get(path)
+        await browser.post(path, {"chat_transformation": text.replace("\n", "\r\n")})
+        assert (await harness.relay.get(tenant)).json()["chat_transformation"] == expected

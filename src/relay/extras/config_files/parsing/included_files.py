@@ -19,8 +19,18 @@ _MAX_SCRIPT_BYTES = 8 * MAX_CODE_LENGTH
 def insert_scripts(document: Document, directory: Path) -> None:
     """Replace each transformation's `file` with a `code` field that holds the file's text.
 
+    The `chat_transformation` of the settings becomes the text itself.
+
     Call this after expanding the document's variables, because JavaScript also uses `${name}`.
     """
+    match document.value.get("settings"):
+        case {"chat_transformation": {"file": file, **others}}:
+            line = document.line(("settings", "chat_transformation", "file"))
+            if others or not isinstance(file, str) or "\0" in file:
+                raise InvalidFile("Set only `file`, to a script's path.", line)
+            document.value["settings"]["chat_transformation"] = _read(directory / file, line, _decode_script)
+        case _:
+            pass
     endpoints = document.value.get("endpoints")
     if not isinstance(endpoints, dict):
         return

@@ -14,6 +14,7 @@ from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
 from relay.services.credentials.tenants import NOTICE_FIELDS, change_tenant, require_changeable, with_fields
 from relay.services.endpoints.old_defaults import old_default_warnings
+from relay.services.endpoints.transformations.shared import check_shared_script, offer_resend
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.tenants import TenantRow
 from relay.web.auth.caller import require_scope
@@ -72,6 +73,7 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
         require_changeable(ctx, changed_names)
         if "limits" in changed_names:
             require_scope(ctx.caller, Scope.OPERATOR)
+        await check_shared_script(ctx, tenant.config, config)
         change = parse_body(TenantChange, {name: wanted[name] for name in changed_names})
         differences = diff(old, new, changed_names)
         plan.add("change", _PATH, lambda client: change_tenant(client, tenant.id, change), differences)
@@ -80,6 +82,7 @@ async def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fiel
                 "This lifts the restrictions on customers' API keys. To keep them, set `restrict_customer_keys: true`."
             )
         plan.warnings += await old_default_warnings(ctx, tenant, config)
+        plan.warnings += await offer_resend(ctx, tenant, config.chat_transformation)
     return config
 
 

@@ -73,12 +73,15 @@ async def check_given(ctx: Context, current: EndpointConfig | None, given: Trans
         return
     if by_customer:
         await ctx.use_quota(PortalQuota.SCRIPT_TESTS)
+    if mistake := await find_mistake(ctx, given.code, by_customer=by_customer):
+        raise _invalid(mistake, "code")
+
+
+async def find_mistake(ctx: Context, code: str, *, by_customer: bool) -> str | None:
+    """Return the reason why this code cannot be saved, if there is one."""
     with worker_errors():
-        failure = await ctx.deps.scripts.check(ctx.tenant, given.code, by_customer=by_customer)
-    if failure is not None:
-        raise _invalid(failure.description, "code")
-    if ignored := ignored_changes(given.code):
-        raise _invalid(ignored[0], "code")
+        failure = await ctx.deps.scripts.check(ctx.tenant, code, by_customer=by_customer)
+    return failure.description if failure else next(iter(ignored_changes(code)), None)
 
 
 async def check_takeover(ctx: Context, endpoint: Endpoint, given: TransformationGiven | None) -> None:

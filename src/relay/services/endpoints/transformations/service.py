@@ -30,6 +30,7 @@ from relay.services.endpoints.transformations.models import (
     TransformationToTest,
 )
 from relay.services.endpoints.transformations.preview import first_attempt, preview_request, run_script, stored_attempt
+from relay.services.endpoints.transformations.shared import shared_script
 from relay.services.parsing import invalid_field, parse_id
 from relay.services.preview.sampling import Sampler, rule_of
 from relay.services.receipts.service import get_payload
@@ -159,11 +160,12 @@ async def _load_editable(ctx: Context, endpoint_id: UUID) -> EndpointConfig:
 async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, quota: PortalQuota) -> _Draft:
     """Check that the caller may try the script, charge `quota`, and return the script with its endpoint.
 
-    The script is the stored one, with the changes in `given` applied.
+    The script is the stored one, with the changes in `given` applied. Without changes, it can be the organization's.
     """
     config = await _load_editable(ctx, endpoint_id)
     await rules.require_confinement(ctx)
-    script = rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
+    shared = None if given and given.model_fields_set else await shared_script(ctx, config)
+    script = shared or rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
     rules.check_variables(script)
     await ctx.use_quota(quota)
     # `merge` keeps `by_customer` only if the script is unchanged. Any other script counts as the caller's.

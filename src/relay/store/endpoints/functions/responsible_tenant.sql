@@ -12,6 +12,12 @@ begin
             select script.by_customer from transformations script
             where script.endpoint_id = p_endpoint
             order by script.revision desc limit 1);
+        -- A chat, which has a `credential`, uses its organization's script once its own is removed or turned off.
+        if can_fix_itself and (select e.credential is not null and e.transformation_enabled is not true
+                               from endpoints e where e.id = p_endpoint) then
+            can_fix_itself := (select o.chat_transformation is null from tenants o
+                               where o.id = (select t.parent from tenants t where t.id = p_tenant));
+        end if;
     end if;
     if can_fix_itself then
         return p_tenant;

@@ -39,7 +39,7 @@ TENANTS = f"{PATH}/tenants"
 PAGE_SIZE = 50
 
 _BRANDING = ("name", "color", "logo", "home_url")
-_TEXT_FIELDS = ("name", "kind", "uid")
+_TEXT_FIELDS = ("name", "kind", "uid", "chat_transformation")
 _JSON_FIELDS = ("metadata", "endpoint_defaults")
 
 
@@ -86,7 +86,7 @@ async def save_tenant(visit: PageVisit) -> Response:
     # The form omits the settings that its user cannot change.
     if stale := find_stale(stored | visit.form.as_dict(), stored):
         return await show_tenant(visit.with_values(stale.values), stale.errors)
-    submitted = {name: visit.form.text(name) for name in stored if visit.form.has(name)}
+    submitted = {name: visit.form.text(name).replace("\r\n", "\n") for name in stored if visit.form.has(name)}
     edited = {name: text for name, text in submitted.items() if text != stored[name]}
     try:
         body = nest_limits({name: parse_field(name, text) for name, text in edited.items()})
@@ -151,6 +151,8 @@ def _is_text(name: str) -> bool:
 def _form_values(tenant: TenantShown) -> dict[str, str]:
     fields = {**tenant.model_dump(), **tenant.limits.model_dump()}
     values = {name: field_text(name, fields[name]) for name in (*_TEXT_FIELDS, *_JSON_FIELDS, *SETTINGS)}
+    # A submitted form has this whitespace, so an unedited script is not saved again.
+    values["chat_transformation"] = values["chat_transformation"].replace("\r\n", "\n").strip()
     return values | {"notification_emails": ", ".join(tenant.notification_emails)}
 
 
