@@ -46,5 +46,6 @@ def _built_client(tmp_path_factory):
     ignore = shutil.ignore_patterns("node_modules", "dist")
     shutil.copytree(ROOT / "clients/typescript", source, ignore=ignore, dirs_exist_ok=True)
     (source / "node_modules").symlink_to(modules())
-    run(source, node(), "build.js")
+    # test_typescript.py checks the types and the real package, whose build takes several times as long.
+    run(source, node(), modules() / "typescript/bin/tsc", "--noCheck")
     return source
