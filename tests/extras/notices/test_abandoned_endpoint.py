@@ -98,3 +98,17 @@ async def test_owner_is_told_unless_it_was_overdue_at_the_upgrade(sim, abandoned
     assert await sim.harness.count("endpoints e where is_turned_off(e)") == 1
     assert await sim.harness.count("deliveries where dead_reason = 'endpoint_disabled'") == 0
     assert [heard.kind for heard in abandoned.notices_since(KEPT_DAYS)] == ["endpoint_disabled"] * notices
+
+
+@pytest.mark.parametrize(
+    ("when_disabled", "action", "command"),
+    [("skip", None, "recover"), ("skip", "pause", "endpoints resume"), ("hold", "disable", "endpoints resume")],
+)
+async def test_reminder_has_the_command_that_enables_it(sim, abandoned, when_disabled, action, command):
+    await sim.call("PATCH", abandoned.path, {"when_disabled": when_disabled})
+    if action:
+        await sim.call("POST", f"{abandoned.path}/{action}")
+
+    await abandoned.pass_days(4, 8)
+
+    assert f"  relay {command} " in abandoned.notices_since(4)[-1].text
