@@ -2,6 +2,9 @@
 
 import pytest
 
+from relay.domain import ids
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.endpoints.stops import StopCause
 from relay.store.maintenance.retention import Retention
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act, disable
@@ -61,6 +64,18 @@ async def test_pausing_a_disabled_endpoint_keeps_its_new_events(harness, cause):
     await act(harness, endpoint, "disable")
     assert not await is_subscribed(harness)
     assert await harness.count("disabled_periods where turned_off_at is not null") == 1
+
+
+@pytest.mark.parametrize("pause", [StopCause.IMPORT, StopCause.UPGRADE])
+@pytest.mark.parametrize("cause", ["manual", "gone"])
+async def test_relays_own_pause_does_not_change_whether_it_is_subscribed(harness, cause, pause):
+    endpoint = await harness.create(when_disabled="skip")
+    await disable(harness, endpoint, cause)
+
+    endpoint_id = ids.parse(ids.ENDPOINT, endpoint["id"])
+    await harness.api.state.deps.endpoints.set_state(endpoint["tenant"], endpoint_id, EndpointState.PAUSED, pause)
+
+    assert await is_subscribed(harness) is (cause == "gone")
 
 
 @pytest.mark.parametrize(

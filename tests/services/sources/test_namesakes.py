@@ -67,6 +67,16 @@ async def test_application_that_takes_the_name_pauses_the_handler(harness, field
     assert [each["state"] for each in await harness.pages(ENDPOINTS)] == ["paused"]
 
 
+async def test_application_that_takes_the_name_leaves_a_handler_turned_off(harness):
+    await authenticate(harness)
+    vendor = await create_source(harness, provider="github", secret=SECRET)
+    handler = await harness.create(source="billing", when_disabled="skip")
+    await harness.send("POST", f"{ENDPOINTS}/{handler['id']}/disable")
+    await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+    await publish(harness, await create_source(harness, auth=["bearer"]))
+    assert await harness.count("deliveries") == 0
+
+
 async def test_apply_and_its_dry_run_report_the_pause(harness):
     await authenticate(harness)
     vendor = await create_source(harness, **VENDOR)

@@ -237,10 +237,11 @@ where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: confirm_disabled
--- parameters: tenant, id, is_pause boolean
+-- parameters: tenant, id, keeps_events boolean
 -- index: endpoints_page
 -- Record that a user wants an already disabled endpoint to stay disabled. Requires bump_rules.
-update endpoints e set status_cause = case when $is_pause and e.when_disabled = 'skip' then 'paused' else 'manual' end
+update endpoints e
+set status_cause = case when $keeps_events and e.when_disabled = 'skip' then 'paused' else 'manual' end
 where e.tenant = $tenant and e.id = $id and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
