@@ -62,3 +62,12 @@ async def test_organization_is_responsible_once_the_customers_script_is_turned_o
     assert (await harness.sql(*responsible, customer))[0][0] == customer
     await change(harness, chat, transformation={"enabled": False})
     assert (await harness.sql(*responsible, customer))[0][0] == organization.id
+
+
+@pytest.mark.parametrize(("shared", "warnings"), [(None, 1), (CODE, 0)])
+async def test_removing_a_chats_script_warns_only_if_none_takes_over(harness, organization, shared, warnings):
+    await patch(harness, organization.id, chat_transformation=shared)
+    organization.act_in("ada")
+    chat = await harness.create(**SLACK, transformation={"code": CODE})
+    await harness.post_event("invoice.paid")
+    assert len((await change(harness, chat, transformation=None)).json()["warnings"]) == warnings

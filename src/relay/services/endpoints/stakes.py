@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Literal
 from uuid import UUID
 
@@ -14,6 +15,7 @@ from relay.domain.endpoints.config import (
     WhenDisabled,
 )
 from relay.services.context import Context, query
+from relay.services.endpoints.transformations.shared import shared_script
 from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found
 from relay.store.endpoints.excluded import ExcludedCanceler, ExcludedDeliveries, changes_subscription, rule_of
@@ -55,6 +57,8 @@ async def read_edit(ctx: Context, endpoint: Endpoint, config: EndpointConfig, *,
     store = ctx.deps.store(ExcludedDeliveries)
     before = _rules(endpoint.config, endpoint.state, stays_subscribed=endpoint.stays_subscribed)
     after = _rules(config, endpoint.state, stays_subscribed=endpoint.stays_subscribed)
+    if before.has_script and not after.has_script and await shared_script(ctx, config):
+        after = replace(after, has_script=True)  # The organization's script takes over.
     backlog = Backlog() if before == after else await _read_backlog(ctx, endpoint)
     too_old = excluded = NONE
     if after.max_age_seconds and after.max_age_seconds != before.max_age_seconds:

@@ -164,7 +164,8 @@ async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven |
     """
     config = await _load_editable(ctx, endpoint_id)
     await rules.require_confinement(ctx)
-    shared = None if given and given.model_fields_set else await shared_script(ctx, config)
+    has_changes = given is not None and bool(given.model_fields_set)
+    shared = await shared_script(ctx, config) if ctx.customer_access is None and not has_changes else None
     script = shared or rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
     rules.check_variables(script)
     await ctx.use_quota(quota)

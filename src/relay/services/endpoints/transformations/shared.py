@@ -41,9 +41,9 @@ async def offer_resend(ctx: Context, organization: TenantRow, new_code: str | No
 
 
 async def shared_script(ctx: Context, config: EndpointConfig) -> Script | None:
-    """Return the organization's script for a customer's chat without an enabled script. A customer never gets it."""
+    """Return the organization's script for a customer's chat without an enabled script. Never show it to a customer."""
     organization = ctx.caller.organization
-    if organization is None or organization == ctx.tenant or ctx.customer_access is not None:
+    if organization is None or organization == ctx.tenant:
         return None
     if config.transport not in CHAT_TRANSPORTS or (config.transformation and config.transformation.enabled):
         return None
