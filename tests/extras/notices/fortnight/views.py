@@ -41,7 +41,9 @@ class Views:
         }
 
     async def _signals(self, key):
-        signals = (await call(self._console.app, "GET", "/v1/signals", headers=[bearer(key)])).json()
+        signals = (
+            await call(self._console.app, "GET", "/v1/signals?include_customers=true", headers=[bearer(key)])
+        ).json()
         assert not signals["problems_incomplete"]
         return json.dumps(signals["problems"])
 
