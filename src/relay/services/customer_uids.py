@@ -13,8 +13,11 @@ from pydantic import BaseModel, Field
 from relay.services.context import Client, store_errors
 from relay.store.history.lookup import Lookup
 
+_OPTS_IN = object()
+
 TenantUid = Annotated[
     str | None,
+    _OPTS_IN,
     Field(
         exclude_if=lambda uid: uid is None,
         description="Present if the tenant is a customer with a `uid`, unless that customer is the caller.",
@@ -40,11 +43,16 @@ async def add_uids(client: Client, result: object) -> None:
 
 
 def _records(value: object) -> Iterator[Any]:
-    """Yield the outermost models that have a `tenant_uid`."""
+    """Yield the outermost models that have a `TenantUid`. Any other `tenant_uid` has its own rule."""
     if isinstance(value, list):
         for item in value:
             yield from _records(item)
-    elif isinstance(value, BaseModel) and "tenant_uid" in vars(value):
+    elif isinstance(value, BaseModel) and _opts_in(value):
         yield value
     elif isinstance(value, BaseModel):
         yield from _records(list(vars(value).values()))
+
+
+def _opts_in(model: BaseModel) -> bool:
+    field = type(model).model_fields.get("tenant_uid")
+    return field is not None and _OPTS_IN in field.metadata
