@@ -706,7 +706,7 @@ async def test_disabled_endpoints_and_open_breakers_are_reported(database: Datab
     found = {each.check: each for each in await local_doctor(database)}
     disabled, breakers = found["endpoint gone"], found["breakers"]
     assert (disabled.check, disabled.level) == ("endpoint gone", Level.WARNING)
-    assert re.search("it said 410.*`relay endpoints resume gone --tenant acct_default`", disabled.text)
+    assert re.search(r"`relay recover --endpoint ep_\w+ --tenant acct_default`", disabled.text)
     assert (breakers.check, "mute" in breakers.text) == ("breakers", True)
 
 
