@@ -12,6 +12,10 @@ BREAKS = {
         "command_options: relay *resend --status choice failed",
         "command_output: relay events resend --status failed *",
     ],
+    "or a `no_route` dead letter": [
+        "command_output: relay events show {skipped_receipt}* $.reason*",
+        "command_output: relay events list --status not_sent --type skipped* $*.reason*",
+    ],
     "`skipped_while_disabled`": ["openapi: * enum skipped_while_disabled"],
     "`skipped_endpoint`": [
         "openapi: * $.skipped_endpoint*",
