@@ -7,6 +7,7 @@ from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain.endpoints.status import EndpointStatus
 from relay.domain.notices.summary import OpenProblem, Severity
+from relay.services.customer_uids import TenantUid
 from relay.services.fields import EXAMPLE_ENDPOINT, Timestamp
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
@@ -24,6 +25,7 @@ class OpenProblemShown(ResponseModel):
         description="When it began. For `redundancy_lost` and `widespread_failure`, the time of this check."
     )
     tenant: str = Field(examples=["acct_default"])
+    tenant_uid: TenantUid = None
     name: str | None = Field(description="The endpoint, source, producer or key.", examples=["ledger"])
     subject_id: str | None = Field(description="The ID of the endpoint or vendor source.", examples=[EXAMPLE_ENDPOINT])
     endpoint_status: EndpointStatus | None = Field(None, description="The endpoint's status.", examples=["active"])
