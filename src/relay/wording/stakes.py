@@ -260,7 +260,7 @@ def _excluding(excluded: Count, *, cancels: bool | None) -> Stake:
     text = f"The subscription excludes {excluded.of('undelivered event')}."
     them = inflect(excluded.number, "it", "them")
     if cancels:
-        text += f" Relay cancels {them} for this endpoint only. You can resend {them} later."
+        text += f" Relay cancels {them} for this endpoint only. You can resend one by its ID."
     elif cancels is not None:
         text += f" Relay will still send {them}, unless you cancel {them}."
     return Stake("excluded", text, excluded)

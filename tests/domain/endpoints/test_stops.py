@@ -5,7 +5,7 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, WhenDisabled
-from relay.domain.endpoints.stops import StopCause, stop_reason
+from relay.domain.endpoints.stops import StopCause, shown_reason, stop_reason
 from relay.domain.ids import EPOCH
 
 
@@ -33,3 +33,8 @@ def test_cause_decides_whether_it_is_recovered_or_turned_off(cause):
 def test_only_a_users_pause_has_no_reason():
     assert stop_reason(EndpointState.PAUSED, StopCause.MANUAL) is None
     assert stop_reason(EndpointState.PAUSED, StopCause.IMPORT) is not None
+
+
+@pytest.mark.parametrize("cause", StopCause)
+def test_reason_shows_a_later_pause(cause):
+    assert (shown_reason("it returned 410", cause) != "it returned 410") is (cause == "paused")

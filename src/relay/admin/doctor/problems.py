@@ -63,11 +63,14 @@ def describe(problem: OpenProblemShown, *, with_advice: bool = True) -> str:
 
 
 def _group(problems: Iterable[OpenProblemShown]) -> list[list[OpenProblemShown]]:
-    """Put each problem in a group of its own, unless more than `MAX_NAMED` running endpoints share its error."""
+    """Put each problem in a group of its own, unless more than `MAX_NAMED` running endpoints share its error.
+
+    Endpoints that are missing events need another remedy than those that are not, so they never share a group.
+    """
     by_cause: dict[object, list[OpenProblemShown]] = defaultdict(list)
     for position, problem in enumerate(problems):
-        can_share = problem.get("is_grouped") and not _is_stopped(problem)
-        cause = (problem["kind"], problem.get("last_error")) if can_share else position
+        can_share = problem.get("is_grouped") and not (_is_stopped(problem) or problem["blocks_events"])
+        cause = (problem["kind"], problem.get("last_error"), bool(problem.get("missing"))) if can_share else position
         by_cause[cause].append(problem)
     large = [group for group in by_cause.values() if len(group) > MAX_NAMED]
     return large + [[problem] for group in by_cause.values() if len(group) <= MAX_NAMED for problem in group]
@@ -76,8 +79,14 @@ def _group(problems: Iterable[OpenProblemShown]) -> list[list[OpenProblemShown]]
 def _finding(group: Sequence[OpenProblemShown], *, with_advice: bool) -> Finding:
     text = describe(group[0], with_advice=with_advice)
     if len(group) > 1:
-        text += f" Of the listed endpoints, {len(group):,} have this error. The console's overview names them."
+        text += f" Of the listed endpoints, {len(group):,} have this problem: {', '.join(map(_label, group))}."
     return warning(_check_name(group[0]), text, *filter(None, map(_subject, group)))
+
+
+def _label(problem: OpenProblemShown) -> str:
+    uid, missing = problem.get("tenant_uid"), problem.get("missing")
+    name = f"{uid} / {problem['name']}" if uid else str(problem["name"])
+    return f"{name} ({missing:,} missing)" if missing else name
 
 
 def _is_stopped(problem: OpenProblemShown) -> bool:

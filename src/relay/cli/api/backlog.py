@@ -39,7 +39,8 @@ def _skips(endpoint: EndpointShown) -> bool:
 def _fields(health: EndpointHealthShown, streams: Streams) -> dict[str, object]:
     if not streams.is_live_terminal:
         fields: dict[str, object] = {name: health.get(name) for name in ("pending", "next_attempt_at")}
-        return fields | ({"scheduled": health["scheduled"]} if health.get("scheduled") else {})
+        extras = {"scheduled": health.get("scheduled"), "missing": health["dead"] + health["skipped"]}
+        return fields | {name: health_count(number) for name, number in extras.items() if number}
     counts = {
         "pending": health.get("pending"),
         "scheduled": health.get("scheduled"),

@@ -173,7 +173,7 @@ def _organization_totals(totals: SignalsShown) -> Iterator[RenderableType]:
     counts = [_capped_count(depth["pending"], depth["counted_up_to"], "pending")]
     if scheduled := depth.get("scheduled"):
         counts.append(_capped_count(scheduled, depth["counted_up_to"], "scheduled"))
-    counts.append(_capped_count(depth["dead"], depth["counted_up_to"], "dead"))
+    counts.append(_capped_count(depth["dead"], depth["counted_up_to"], "dead (without skipped events)"))
     counts.append(f"{totals['open_breaker_count']:,} open circuit breakers")
     yield escaped_text(f"Including customers: {', '.join(counts)}")
     oldest = _with_commas(wording.format_seconds(totals["oldest_open_receipt"]["seconds"]))

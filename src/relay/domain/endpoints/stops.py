@@ -42,3 +42,8 @@ _REASONS = {
 def stop_reason(state: str, cause: StopCause) -> str | None:
     """Return the API's `state_reason`. A user's pause has none, and the queue describes failures itself."""
     return _REASONS.get((state, cause))
+
+
+def shown_reason(stored: str | None, cause: str | None) -> str | None:
+    """Add a user's later pause to the stored reason, which says why the endpoint was disabled."""
+    return f"{stored}; a user then paused it" if cause == StopCause.PAUSED else stored

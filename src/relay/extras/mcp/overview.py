@@ -57,6 +57,7 @@ def list_problems(reader: Reader) -> Json:
             backlogged.append(endpoint)
     backlogged.sort(key=lambda endpoint: -endpoint["pending"])
     is_organization = signals.get("customers") or signals.get("customers_unmeasured")
+    disabled = {endpoint["name"] for endpoint in health["data"] if endpoint["state"] == "disabled"}
     # Build this part first, because describing a problem or a backlog moves the reader to that row's tenant.
     of_this_tenant = {
         "customer": reader.tenant,
@@ -65,7 +66,7 @@ def list_problems(reader: Reader) -> Json:
         "customers": _customers(signals),
         "unhealthy_endpoints": [_status_with_error(reader, endpoint) for endpoint in unhealthy[:MAX_ROWS]],
         "other_endpoints_with_backlog": [_status(reader, endpoint) for endpoint in backlogged[:MAX_ROWS]] or None,
-        "dead_letters": [_dead_letters(reader, group) for group in groups["data"]],
+        "dead_letters": [_dead_letters(reader, group, disabled) for group in groups["data"]],
     }
     return {
         "problems": [_problem(reader, problem) for problem in problems[:MAX_ROWS]],
@@ -126,13 +127,14 @@ def _customer_and_command(reader: Reader, row: OpenProblemShown | LimitedBacklog
     return {"customer": row["tenant"], "commands": [command] if command else None}
 
 
-def _dead_letters(reader: Reader, group: DeadGroupShown) -> Json:
+def _dead_letters(reader: Reader, group: DeadGroupShown, disabled: set[str]) -> Json:
     # The dead letters of a removed endpoint cannot be resent, so suggest listing them.
     arguments = ["dlq", "list"] if group["removed"] else ["events", "resend", "--state", "dead"]
     if group["consumer"]:
         arguments += ["--endpoint", group["consumer"]]
     arguments += ["--reason", group["reason"]]
-    if group["reason"] == "endpoint_disabled" and group["consumer"] and not group["removed"]:
+    needs_recovery = group["reason"] == "endpoint_disabled" or group["consumer"] in disabled
+    if needs_recovery and group["consumer"] and not group["removed"]:
         arguments = ["recover", "--endpoint", group["consumer"]]  # Unlike a resend, this enables the endpoint.
     count_field = "count_at_least" if group["more"] else "count"
     return {

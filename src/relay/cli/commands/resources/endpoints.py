@@ -100,8 +100,8 @@ command.add_lazy_command("update", "resources.endpoint_settings:update")
 def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
     """Show an endpoint's state, and the settings that differ from Relay's defaults.
 
-    That includes the values that it got from its organization. You also see its backlog, its missing events and any
-    blocked ordering keys. --json has every setting.
+    That includes the values that it got from its organization. On a terminal, you also see its backlog, its missing
+    events and any blocked ordering keys. --json has every setting.
     """
     path = endpoint_path(relay, id_or_name)
     endpoint: EndpointShown = relay.call("GET", path)
@@ -114,9 +114,10 @@ def show_one(relay: ApiClient, streams: Streams, id_or_name: str) -> None:
 
 
 def _should_show_backlog(endpoint: EndpointShown, streams: Streams) -> bool:
-    """Return True on a terminal, and otherwise for a failing or ordered endpoint."""
+    """Return True on a terminal, and otherwise for an endpoint that is failing, ordered or stopped."""
     is_ordered = endpoint.get("ordering", "none") != "none"
-    return streams.is_live_terminal or endpoint.get("health") == "failing" or is_ordered
+    is_troubled = endpoint["state"] != "active" or endpoint.get("health") == "failing"
+    return streams.is_live_terminal or is_troubled or is_ordered
 
 
 @api_command(command, "blocked-keys", "relay endpoints blocked-keys ledger")
@@ -169,7 +170,8 @@ def dismiss(relay: ApiClient, streams: Streams, endpoint: str, failed: bool) -> 
     streams.mark_done("the events were dismissed")
     count = count_of(changed["dismissed"], "missing event" if failed else "skipped event")
     rest = " Relay dismisses the rest in the background." if changed["more"] else ""
-    streams.result(changed, f"Dismissed {count}.{rest}")
+    others = "" if failed else " To dismiss its failed events too, add --failed."
+    streams.result(changed, f"Dismissed {count}.{rest}{others}")
 
 
 @api_command(command, "test", "relay endpoints test ledger")

@@ -385,9 +385,10 @@ def _backlog(signals: SignalsShown) -> list[Statistic]:
     waiting = [Statistic("Waiting", _format_capped(depth.pending, signals), sending)]
     if depth.scheduled:
         waiting.append(Statistic("Scheduled", _format_capped(depth.scheduled, signals), "not due yet"))
+    dead_letters = DEAD_LETTERS if depth.dead else ""
     return [
         *waiting,
-        Statistic("Dead letters", _format_capped(depth.dead, signals), url=DEAD_LETTERS if depth.dead else ""),
+        Statistic("Dead letters", _format_capped(depth.dead, signals), "without skipped events", dead_letters),
         Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "behind schedule"),
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "per second"),
         Statistic("Delivered", f"{throughput.acked_per_second:.1f}", "per second"),
