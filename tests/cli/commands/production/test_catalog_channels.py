@@ -73,6 +73,15 @@ def test_prune_removes_only_its_channel(versioned):
     assert examples(versioned, "--channel", NEW) == before[NEW] | {"invoice.paid": ["plain"]}
 
 
+@pytest.mark.parametrize("options", [[], ["--reset-omitted"]])
+def test_prune_without_a_channel_keeps_the_types_that_channels_document(versioned, options):
+    applied = apply(versioned, document(invoice_opened=webhook("id")), "--prune", *options)
+
+    changes = {change["path"][1]: change["action"] for change in applied["changes"]}
+    assert changes == {"invoice.opened": "create", "invoice.sent": "remove"}
+    assert examples(versioned, "--channel", NEW)["invoice.voided"] == ["reason"]
+
+
 def test_file_without_a_channel_keeps_the_channels(versioned):
     apply(versioned, document(invoice_paid=webhook("plain", "more")), "--reset-omitted")
     versioned.run_json("event-types", "update", "invoice.paid", "--example", "-", stdin=b"{}")
