@@ -99,14 +99,16 @@ def test_exported_configuration_has_every_version(versioned, relay):
     assert apply(staging, exported)["changes"] == []
 
 
-def test_channels_schema_does_not_name_a_flagged_type(shell):
+def test_no_channels_schema_names_a_type_that_one_channel_flags(shell):
     paid = webhook("total")
     schema = paid["post"]["requestBody"]["content"]["application/json"]["schema"]
     schema["properties"]["type"] = {"enum": ["invoice.paid", "plan.leaked"]}
+    apply(shell, document(invoice_paid=paid), "--channel", OLD)
 
     apply(shell, document(invoice_paid=paid, plan_leaked=webhook("id", **{"x-internal": True})), "--channel", NEW)
 
-    assert "leaked" not in json.dumps(shell.run_json("event-types", "export", "--channel", NEW))
+    assert "leaked" not in json.dumps(shell.run_json("event-types", "show", "invoice.paid"))
+    assert examples(shell, "--channel", OLD) == examples(shell, "--channel", NEW) == {"invoice.paid": ["total"]}
     assert shell.run_json("event-types", "show", "plan.leaked")["feature_flags"] == ["internal"]
 
 

@@ -144,7 +144,8 @@ async def plan_event_types(plan: Plan, catalog: Catalog, given: dict[str, Fields
     for name, entry in entries.items():
         async with plan.checking("event_types", name):
             names = FlaggedNames(flags, own_flags=flags[name])
-            to_store = await _hide_in_versions(plan, name, entry, names) if has_flags else entry
+            stored = catalog.entries.get(name, {}).get("channels", {})
+            to_store = await _hide_in_versions(plan, name, entry, names, stored) if has_flags else entry
             await _plan_entry(plan, catalog, name, to_store, given[name])
     if len(catalog.entries) > MAX_EVENT_TYPES:
         plan.reject(("event_types",), f"A catalog can have at most {MAX_EVENT_TYPES:,} event types.")
@@ -174,11 +175,19 @@ def _channel_schema(entry: Fields | None, channel: str) -> object:
     return (entry or {}).get("channels", {}).get(channel, {}).get("payload_schema")
 
 
-async def _hide_in_versions(plan: Plan, name: str, entry: EventTypeGiven, names: FlaggedNames) -> EventTypeGiven:
+async def _hide_in_versions(
+    plan: Plan, name: str, entry: EventTypeGiven, names: FlaggedNames, stored: PlainDocs
+) -> EventTypeGiven:
+    """Hide flagged types in every version. A flag from one channel's file also applies to the other channels."""
     channels = {
         channel: docs and await _hide_flagged_names(plan, _label(name, channel), docs, names)
         for channel, docs in entry.channels.items()
     }
+    for channel in sorted(stored.keys() - channels.keys()):
+        docs = ChannelDocsGiven.model_construct(**stored[channel])
+        hidden = await _hide_flagged_names(plan, _label(name, channel), docs, names)
+        if hidden.payload_schema != docs.payload_schema:
+            channels[channel] = hidden
     return (await _hide_flagged_names(plan, name, entry, names)).model_copy(update={"channels": channels})
 
 
