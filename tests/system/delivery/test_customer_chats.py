@@ -129,6 +129,22 @@ async def test_waiting_delivery_uses_the_latest_script(acme):
     assert acme.texts(chat) == ["own", "shared"]
 
 
+async def test_attempt_shows_the_organization_what_its_current_script_wrote(acme):
+    acme.share(SHARED)
+    acme.add_chat()
+    (delivery,) = (await acme.wait(acme.publish()))["deliveries"]
+    key = acme.call("POST", "/v1/keys", {"name": "ada", "scopes": ["admin"]})["secret"]
+
+    def shown(**headers):
+        run = acme.call("GET", f"/v1/deliveries/{delivery['id']}", **headers)["attempts"][0]["transformation"]
+        return run["verified"], run["output"]
+
+    assert shown() == (True, '"shared"')
+    assert shown(authorization=f"Bearer {key}") == (None, None)
+    acme.share(OWN)
+    assert shown() == (None, None)
+
+
 async def test_chats_own_script_wins_unless_it_is_turned_off(acme):
     acme.share(SHARED)
     chats = [acme.add_chat(transformation={"code": OWN, "enabled": enabled})[1] for enabled in (True, False)]

@@ -14,7 +14,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.destination import Destination
 from relay.domain.events.size_limit import size_limit
-from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
+from relay.domain.transformations.runs import SHARED_REVISION, ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import Script, Transformed
 from relay.portability.resources import max_json_values
 from relay.sandbox.workers import WorkerUnavailable
@@ -56,7 +56,7 @@ async def recompute(
     recomputed: dict[ScriptRun, Recomputed] = {}
     for run in reversed(runs):
         try:
-            script = await ctx.deps.destinations.script(delivery.endpoint_id, run.revision)
+            script = await _script_of(ctx, destination, run)
             if script is None:
                 continue
             result = await ctx.deps.scripts.run(ctx.tenant, script, given, max_body_bytes=limit)
@@ -65,10 +65,21 @@ async def recompute(
         outcome = result.outcome
         repeated = describe_run(outcome, generation=run.generation, attempt=run.attempt, revision=run.revision)
         is_verified = run == repeated
+        if script.is_shared and not is_verified:
+            continue  # Its earlier versions are not stored, so another script may have written this output.
         is_shown = is_verified and await _may_read(ctx, delivery, run)
         output = outcome if is_shown and isinstance(outcome, Transformed) else None
         recomputed[run] = Recomputed(script, is_verified, output)
     return recomputed
+
+
+async def _script_of(ctx: Context, destination: Destination, run: ScriptRun) -> Script | None:
+    """Return the run's script. For the organization's script, return the current one, but never to a customer."""
+    if run.revision != SHARED_REVISION:
+        return await ctx.deps.destinations.script(destination.endpoint_id, run.revision)
+    if destination.organization is None or ctx.customer_access is not None:
+        return None
+    return (await ctx.deps.destinations.shared_scripts([destination.organization])).get(destination.organization)
 
 
 async def _may_read(ctx: Context, delivery: DeliveryView, run: ScriptRun) -> bool:
