@@ -161,3 +161,27 @@ def test_diff_fails_for_a_file_that_it_cannot_compare(tmp_path, old):
 
     assert done.returncode != 0
     assert old.encode() in done.stderr
+
+
+def with_schema(schema):
+    return {"post": {"requestBody": {"content": {"application/json": {"schema": schema}}}}}
+
+
+@pytest.mark.parametrize(
+    ("item", "passes"),
+    [
+        ({"$ref": "paid.yaml"}, False),
+        (with_schema({"$ref": "./paid.yaml#/Paid"}), False),
+        (with_schema({"properties": {"line": {"$ref": "paid.yaml"}}}), False),
+        (with_schema({"properties": {"place": {"$ref": "https://example.com/point.json"}}}), True),
+    ],
+    ids=["webhook", "schema", "field", "published schema"],
+)
+def test_diff_rejects_a_document_whose_payloads_are_in_other_files(tmp_path, item, passes):
+    text = document(invoice_paid=item, invoice_sent=webhook("id"))
+    (tmp_path / "new.json").write_bytes(text)
+
+    done = Shell().run("event-types", "diff", "-", str(tmp_path / "new.json"), stdin=text)
+
+    assert (done.returncode == 0) == passes
+    assert (b"paid.yaml" in done.stderr) != passes

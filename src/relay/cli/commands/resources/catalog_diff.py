@@ -29,11 +29,12 @@ _Entries = dict[str, dict[str, Any]]
 def command(streams: Streams, /, old: str, new: str) -> None:
     """List the changes between two OpenAPI documents that can break receivers. Exit with 1 if there are any.
 
-    It needs no server and no key. An empty OLD stands for a new document, which passes.
+    It needs no server and no key. An empty OLD stands for a new document, which passes. NEW must be bundled into
+    one file.
     """
     if old == new == "-":
         raise click.UsageError("Only one document can come from stdin. Name a file for the other.")
-    before, _ = _read(streams, old, {}, may_be_empty=True)
+    before, _ = _read(streams, old, {}, is_old=True)
     after, notes = _read(streams, new, before)
     for note in notes:
         streams.note(f"Note: {note}")
@@ -45,18 +46,19 @@ def command(streams: Streams, /, old: str, new: str) -> None:
         )
 
 
-def _read(streams: Streams, file: str, known: _Entries, *, may_be_empty: bool = False) -> tuple[_Entries, list[str]]:
+def _read(streams: Streams, file: str, known: _Entries, *, is_old: bool = False) -> tuple[_Entries, list[str]]:
     """Return the entries and the notes that an import gives, if the catalog has the `known` entries."""
     data = read_bytes(file, streams, limit=yaml_text.MAX_BYTES + 1)
     try:
-        if may_be_empty and len(data) <= yaml_text.MAX_BYTES and not decode_text(data).strip():
+        if is_old and len(data) <= yaml_text.MAX_BYTES and not decode_text(data).strip():
             return {}, []
         document = yaml_text.load(data)
         if not openapi.is_openapi(document):
             raise CommandFailed(f"{display_name(file)} is not an OpenAPI document, because it has no `openapi` field.")
-        if may_be_empty and not openapi.webhook_sections(document):
+        if is_old and not openapi.webhook_sections(document):
             return {}, []
-        section, notes = openapi.read_webhooks(document, _flags(known))
+        # A change in another file would pass unseen. The old document can no longer be fixed.
+        section, notes = openapi.read_webhooks(document, _flags(known), require_bundled=not is_old)
     except InvalidFile as error:
         raise CommandFailed(error.describe(display_name(file))) from error
     return section.value["event_types"], notes
