@@ -58,5 +58,8 @@ def test_ci_catches_a_removed_field(relay, tmp_path):
     assert '"total"' in run(test, code=1).stdout
     run(generate)
     assert "total" in run(compare, code=1).stdout
+    renamed = f"git add openapi.json && git mv openapi.json openapi-old.json\n{compare}"
+    assert "total" in run(renamed, code=1).stdout
+    run("git mv openapi-old.json openapi.json && git reset -q")
 
     run(f"mv openapi.json openapi-2027-01-15.json && git checkout -q openapi.json && git add openapi-*.json\n{compare}")

@@ -52,6 +52,12 @@ def test_export_has_the_channels_version_or_else_the_entry(versioned):
     assert examples(versioned, "--channel", NEW) == plain | {"invoice.paid": ["total"], "invoice.voided": ["reason"]}
 
 
+def test_commands_say_when_they_miss_every_channel(versioned):
+    assert versioned.run("event-types", "export", "--channel", NEW).stderr == b""
+    assert b"2027-01-51" in versioned.run("event-types", "export", "--channel", "2027-01-51").stderr
+    assert NEW.encode() in versioned.run("apply", "-", stdin=document(invoice_paid=webhook("plain"))).stderr
+
+
 def test_applying_a_channels_file_again_changes_nothing(versioned):
     again = apply(versioned, document(invoice_paid=webhook("amount", description="Old")), "--channel", OLD)
     assert (again["changes"], again["omitted"], again["warnings"]) == ([], [], [])

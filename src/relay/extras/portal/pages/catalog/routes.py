@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
@@ -68,18 +69,21 @@ class _Version(NamedTuple):
         documented = sorted({channel for each in types for channel in each.channels}, reverse=True)
         own = choose_channel(documented, self.subscribed)
         current = choose_channel(documented, self.channels)
-        tabs = [_Tab(None if name == own else name, name, name == current) for name in documented]
+        tabs = [
+            _Tab(None if name == own else name, name, name == current, name in self.subscribed) for name in documented
+        ]
         if documented and own is None:
-            tabs.append(_Tab(None, ", ".join(sorted(self.subscribed)) or "Default", current is None))
+            tabs.append(_Tab(None, ", ".join(sorted(self.subscribed)) or "Default", current is None, is_own=True))
         return tabs
 
 
 class _Tab(NamedTuple):
-    """A link to a payload version. `channel` is None for the customer's own."""
+    """A link to a payload version. `channel` is None for the one that the customer sees by default."""
 
     channel: str | None
     label: str
     is_current: bool
+    is_own: bool
 
 
 async def show_list(visit: Visit) -> Response:
@@ -124,8 +128,10 @@ def _read_fields(schema: bytes) -> tuple[FieldTable, list[Markup]]:
 
 
 async def download(visit: Visit) -> Response:
-    headers = {"content-disposition": 'attachment; filename="webhooks.openapi.json"'}
-    document = await export_catalog(visit.client, (await _Version.of(visit)).channels)
+    version = await _Version.of(visit)
+    name = "webhooks" if version.chosen is None else f"webhooks-{re.sub(r'[^A-Za-z0-9_.-]', '_', version.chosen)}"
+    headers = {"content-disposition": f'attachment; filename="{name}.openapi.json"'}
+    document = await export_catalog(visit.client, version.channels)
     return Response(document, headers=headers, media_type="application/json")
 
 
