@@ -15,6 +15,7 @@ from relay.admin.doctor.findings import MAX_LISTED, MAX_NAMED, Finding, Findings
 from relay.domain import ids
 from relay.domain.endpoints.status import EndpointStatus
 from relay.domain.notices.notice import Kind
+from relay.domain.notices.summary import Severity
 
 if TYPE_CHECKING:
     from relay.api_responses import OpenProblemShown, SignalsShown
@@ -41,7 +42,8 @@ def problem_findings(signals: Sequence[SignalsShown]) -> Findings:
     ]
     limited = {entry["endpoint_id"] for response in signals for entry in response["limited_backlogs"]}
     findings = []
-    for group in _group(problems):
+    # Critical problems come first, so that one organization's customers cannot push them off the list.
+    for group in sorted(_group(problems), key=lambda group: not any(map(_is_critical, group))):
         # A finding about a limit already gives the remedy for that backlog.
         is_explained = group[0]["kind"] == Kind.BACKLOG_GROWING and group[0]["subject_id"] in limited
         findings.append(_finding(group, with_advice=not is_explained))
@@ -87,6 +89,10 @@ def _label(problem: OpenProblemShown) -> str:
     uid, missing = problem.get("tenant_uid"), problem.get("missing")
     name = f"{uid} / {problem['name']}" if uid else str(problem["name"])
     return f"{name} ({missing:,} missing)" if missing else name
+
+
+def _is_critical(problem: OpenProblemShown) -> bool:
+    return problem.get("severity") == Severity.CRITICAL.value
 
 
 def _is_stopped(problem: OpenProblemShown) -> bool:

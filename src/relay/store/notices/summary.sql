@@ -4,7 +4,7 @@
 -- name: find_problem_subjects
 -- parameters: top_tenant or null for all, max_dead_letter_age interval, min_backlog_age interval, limit,
 --             customer_limit, failing_time interval, failing_event_time interval
--- index: tenants_pkey, endpoints_stopped, endpoint_state_pkey
+-- index: tenants_pkey, endpoints_stopped, endpoint_state_pkey, deliveries_dead_endpoint, sources_pkey
 -- Return the endpoints and sources that may have a problem, each with the tenant that can fix it.
 -- Like find_suspects, but a tenant needs no recipient. Tenants take turns, so that one cannot fill the limit.
 with suspects as (
@@ -21,14 +21,22 @@ with suspects as (
     from suspects x
     cross join lateral (select t0.parent, t0.removed_at from tenants t0 where t0.id = x.tenant offset 0) t
     where t.removed_at is null and ($top_tenant::text is null or $top_tenant in (x.tenant, t.parent))
-), of_customers as (
-    -- The latest failures come first, so that abandoned endpoints do not hide them.
-    select c.tenant, c.subject, unhealthy_since(s) as failing_since
+), dated as materialized (
+    -- Date each subject by the start of its outage, or else by its newest dead letter or rejected request.
+    select c.tenant, c.subject, unhealthy_since(s) as failing_since,
+           coalesce(unhealthy_since(s),
+                    (select d.dead_at from deliveries d
+                     where d.endpoint_id = c.subject and d.status = 'dead' and d.discarded_at is null
+                     order by d.endpoint_id desc, d.dead_at desc, d.id desc limit 1),
+                    (select (v.rejected ->> 'until')::timestamptz from sources v where v.id = c.subject)) as failed_at
     from in_scope c
     left join lateral state_of(c.subject) s on true
     where c.is_customer and c.subject is not null
-    order by row_number() over (partition by c.tenant order by unhealthy_since(s) desc nulls last, c.subject),
-             failing_since desc nulls last, c.subject
+), of_customers as (
+    -- The latest failures come first, so that abandoned endpoints do not hide them.
+    select c.tenant, c.subject, c.failing_since from dated c
+    order by row_number() over (partition by c.tenant order by c.failed_at desc nulls last, c.subject),
+             c.failed_at desc nulls last, c.subject
     offset 0
 )
 (select x.tenant, x.subject, false as is_customer, now() as at from in_scope x
