@@ -43,6 +43,7 @@ def test_customers_take_turns():
         ({"stop_cause": "manual", "dead_letters": DeadLetters(NOW, NOW)}, [Kind.ENDPOINT_DISABLED]),
         ({"stop_cause": "gone", "misses_events": True, "disabled_at": NOW}, [Kind.ENDPOINT_DISABLED]),
         ({"stop_cause": "manual", "is_paused": True, "misses_events": True}, []),
+        ({"stop_cause": "manual", "is_paused": True, "dead_letters": DeadLetters(NOW, NOW)}, [Kind.DEAD_LETTERS]),
         ({"stop_cause": "upgrade", "is_paused": True}, []),
         ({"stop_cause": "upgrade", "is_paused": True, "misses_events": True}, [Kind.BACKLOG_GROWING]),
     ],

@@ -46,9 +46,10 @@ union all
 (select c.tenant, c.subject, true, now() from of_customers c
  -- Few customers' subjects are checked, so leave out the endpoints that cannot have a problem yet. A source has no row.
  where coalesce((
-     select case when e.status <> 'active' then e.status = 'disabled' or e.status_cause <> 'manual'
-                 when c.failing_since <= now() - $failing_time::interval then true
+     select case when e.status = 'disabled' or e.status_cause <> 'manual' then true
+                 when e.status = 'active' and c.failing_since <= now() - $failing_time::interval then true
                  when (select k.oldest is not null from missing_events(e.id, 1) k) then true
+                 when e.status = 'paused' then false
                  else exists (select from backlog_before(e.id, now() - $failing_event_time::interval)) end
      from endpoints e where e.id = c.subject), true)
  limit $customer_limit);

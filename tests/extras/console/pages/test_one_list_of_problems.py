@@ -28,6 +28,7 @@ from tests.support.organizations import create_organization
 ENDPOINTS = {
     "working": ("active", None),
     "paused": ("paused", None),
+    "shelved": ("paused", ("dead_letters", "relay endpoints resume", "warning")),
     "off": ("disabled", None),
     "blip": ("failing", None),
     "failing": ("failing", ("endpoint_failing", "relay deliveries list", "critical")),
@@ -46,8 +47,9 @@ OUTCOMES = {
     "gone": gone,
     "resumed": gone,
     "rejecting": exhaust,
+    "shelved": exhaust,
 }
-ACTIONS = {"off": "disable", "held": "disable", "paused": "pause", "imported": "pause"}
+ACTIONS = {"off": "disable", "held": "disable", "paused": "pause", "shelved": "pause", "imported": "pause"}
 
 
 @pytest.fixture
