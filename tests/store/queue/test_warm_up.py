@@ -8,6 +8,9 @@ from relay.store.db.database import Database
 from relay.store.queue.warm_up import warm_up_dispatcher, warm_up_gateway
 
 LOCKS = "select count(*) from pg_locks join pg_stat_activity using (pid) where application_name = 'warm'"
+PLANNED_APPENDS = (
+    "select count(*) from pg_prepared_statements where statement ~ 'append_events, one [e]vent' and generic_plans > 0"
+)
 TYPE_LOOKUPS = """
 select coalesce(sum(generic_plans + custom_plans), 0) from pg_prepared_statements where statement ~ '^WITH RECURSIVE'"""
 
@@ -45,4 +48,15 @@ async def test_locked_table_does_not_stop_the_startup(database_dsn, caplog):
         assert caplog.messages == ["warm_up_failed"] * 2
     finally:
         await maintenance.close()
+        await database.close()
+
+
+async def test_every_append_connection_has_planned_the_fast_paths(database_dsn):
+    database = await Database.connect(database_dsn, name="warm", size=2)
+    try:
+        await warm_up_gateway(database, connections=2, leases=True)
+        async with database.connection() as first, database.connection() as second:
+            assert [await connection.fetchval(PLANNED_APPENDS) for connection in (first, second)] == [2, 2]
+            assert await first.fetchval("select count(*) from receipts") == 0
+    finally:
         await database.close()

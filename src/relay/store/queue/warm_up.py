@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AsyncExitStack, contextmanager
 from uuid import UUID
 
 from relay.store.db import statements
@@ -21,9 +21,20 @@ from relay.store.queue.limits import DEFAULT_LIMITS
 logger = logging.getLogger(__name__)
 
 
-async def warm_up_gateway(appends: Database) -> None:
+async def warm_up_gateway(appends: Database, *, connections: int = 1, leases: bool = False) -> None:
+    """Warm up several of the pool's connections. Set `leases` if appends offer deliveries to a local dispatcher.
+
+    An append moves to another connection whenever a periodic read has its usual one, and all later events wait for it.
+    """
+    fast_paths = ["append_one_event", "append_and_lease"] if leases else ["append_one_event"]
     with _log_failure():
-        await _prepare(appends, "append_events", "append_one_event")
+        async with AsyncExitStack() as borrowed:
+            for _ in range(connections):
+                connection = await borrowed.enter_async_context(appends.transaction())
+                await connection.prepare(statements.text("append_events"), name="")
+                for name in fast_paths:  # Only a run plans a statement. Without a current version, it writes nothing.
+                    nulls = dict.fromkeys(statements.load()[name].parameter_names)
+                    await connection.fetch(*statements.bind(name, **nulls))
 
 
 async def warm_up_dispatcher(claims: Database, records: Database) -> None:
