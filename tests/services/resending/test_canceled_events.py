@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from relay.store.db import statements
 from relay.store.db.calls import on
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, new_id
 from tests.services.ordering.ordered_events import claim, drain, post, release
@@ -348,3 +349,28 @@ async def test_restored_dead_letter_blocks_a_later_event_that_was_not_tried(harn
     await change(harness, "uncancel", dead)
 
     assert not await claim(harness)
+
+
+async def test_undo_across_customers_takes_as_many_statements_as_in_one(harness, organization, monkeypatch):
+    events = {}
+    for customer in organization.customers:
+        organization.act_in(customer)
+        await harness.create()
+        events[customer] = await harness.post_event()
+    organization.act_in()
+    await change(harness, "cancel", *events.values())
+    first, *others = events.values()
+    bound = []
+    bind = statements.bind
+    monkeypatch.setattr(
+        statements, "bind", lambda name, /, *args, **named: bound.append(name) or bind(name, *args, **named)
+    )
+
+    await change(harness, "uncancel", first)
+    for_one, bound[:] = list(bound), []
+    await change(harness, "uncancel", *others)
+
+    assert "redrive_deliveries" in bound
+    assert len(bound) <= len(for_one)
+    assert await states(harness) == ["pending"] * len(events)
+    assert await harness.count("audit where action = 'receipt.uncancel'") == len(events)

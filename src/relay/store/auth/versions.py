@@ -10,11 +10,11 @@ its tenant's other changes with an advisory lock. Before it commits, it checks t
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 
 import asyncpg
 
-from relay.store.db.calls import Connection, Queryable, on
+from relay.store.db.calls import Connection, Queryable, execute_many, on
 from relay.store.db.database import set_lock_timeout
 from relay.store.db.shared_transaction import bump_version, current_shared
 
@@ -41,6 +41,11 @@ async def exclude_applies(connection: Queryable, tenant: str, seen_version: int 
         await on(connection).execute("wait_for_apply", tenant)
     elif not await on(connection).fetch_value("try_exclude_applies", tenant):
         raise ApplyInProgress(tenant)
+
+
+async def wait_for_applies(connection: Connection, tenants: Iterable[str]) -> None:
+    """Call `exclude_applies` without a version for each tenant, in one round trip."""
+    await execute_many(connection, "wait_for_apply", [(tenant,) for tenant in tenants])
 
 
 async def bump_credentials(connection: Connection, seen_version: int | None) -> None:

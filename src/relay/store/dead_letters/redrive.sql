@@ -1,5 +1,6 @@
 -- Re-drives and discards. Locks are always taken in the same order: deliveries, receipts, then endpoint states, each
 -- by id. Leased deliveries are skipped, so these statements need no lease token.
+-- A statement whose tenant can be null then works across tenants, on ids that the caller has checked.
 -- Idioms (docs/internals/sql.md): unmerged query, batch lookup, hidden filter, range match, index order, run once.
 
 -- name: lock_event
@@ -78,13 +79,13 @@ select count(*) from (
 ) repeated;
 
 -- name: redrive_deliveries
--- parameters: tenant, deliveries uuid[], which text, dead_before timestamptz or null, is_bulk boolean
+-- parameters: tenant or null, deliveries uuid[], which text, dead_before timestamptz or null, is_bulk boolean
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 -- Send deliveries again: start a new generation of each, due now and with the same id.
 with held as materialized (
     select d.id, d.acked_at, d.dead_at, d.canceled_at, d.replaced_by, d.discarded_at is not null as discarded
     from deliveries d join endpoints e on e.id = d.endpoint_id
-    where d.tenant = $tenant
+    where d.tenant = coalesce($tenant, d.tenant)
       and d.id = any ($deliveries::uuid[])
       and d.lease_token is null
       and d.status <> 'void'
@@ -136,14 +137,15 @@ from moved m join endpoints e on e.id = m.endpoint_id
 order by m.id;
 
 -- name: lock_endpoint_states
--- parameters: tenant, endpoints uuid[]
+-- parameters: tenant or null, endpoints uuid[]
 -- index: endpoint_state_pkey
 select from endpoint_state s
-where s.endpoint_id = any ($2::uuid[]) and (select e.tenant = $1 from endpoints e where e.id = s.endpoint_id)
+where s.endpoint_id = any ($2::uuid[])
+  and (select e.tenant = coalesce($1, e.tenant) from endpoints e where e.id = s.endpoint_id)
 order by s.endpoint_id for no key update;
 
 -- name: queue_behind_live
--- parameters: tenant, endpoints uuid[], deliveries uuid[]
+-- parameters: tenant or null, endpoints uuid[], deliveries uuid[]
 -- index: endpoint_state_pkey, deliveries_pending, deliveries_pkey
 -- Put deliveries that this transaction queued into their endpoint's re-drive range: see claim_order.sql.
 -- Requires lock_endpoint_states. Ordered deliveries keep their due times.
@@ -168,7 +170,7 @@ with placed as materialized (
     from placed p where s.endpoint_id = p.endpoint_id
 ), held as materialized (
     select d.id from deliveries d
-    where d.tenant = $tenant and d.id = any ($deliveries::uuid[]) and d.order_key is null
+    where d.tenant = coalesce($tenant, d.tenant) and d.id = any ($deliveries::uuid[]) and d.order_key is null
       and (d.endpoint_id, d.due_at) not in (select p.endpoint_id, p.due_at from placed p)
     order by d.id for no key update
 )
@@ -201,14 +203,14 @@ where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1
 order by r.id for no key update;
 
 -- name: reopen_receipts
--- parameters: tenant, receipts uuid[], undone_acks integer[], undone_discards integer[]
+-- parameters: tenant or null, receipts uuid[], undone_acks integer[], undone_discards integer[]
 -- index: receipts_pkey
 -- Reopen the receipts of re-driven deliveries, and take back those deliveries' acks and discards.
 -- Requires lock_receipts.
 update receipts r
 set acked = r.acked - b.acks, discarded = r.discarded - b.discards, redriven = true, outcome = null, closed_at = null
 from unnest($receipts::uuid[], $undone_acks::integer[], $undone_discards::integer[]) as b (id, acks, discards)
-where r.id = b.id and r.tenant is not distinct from $tenant;
+where r.id = b.id and r.tenant = coalesce($tenant, r.tenant);
 
 -- name: tenant_rules
 -- parameters: tenant

@@ -28,11 +28,12 @@ select cancel_events($1);
 -- Return each endpoint's subscription, with the deliveries and dead letters that these events' cancellations stopped.
 -- No subscription applies to a test, and nothing is restored for an erased event.
 with stopped as materialized (
-    select d.endpoint_id, array_agg(d.id) as deliveries, array_agg(d.receipt_id) as receipts, array_agg(j.type) as types
+    select d.endpoint_id, array_agg(d.id) as deliveries, array_agg(d.receipt_id) as receipts, array_agg(j.type) as types,
+           bool_or(is_from_vendor(d.tenant, j.source, j.received_at, j.forwarded)) as has_vendor_events
     from deliveries d
     cross join lateral (select r0.canceled_at from receipts r0 where r0.id = d.receipt_id offset 0) r
     cross join lateral (
-        select j0.type, j0.source, j0.erased_at from journal j0
+        select j0.type, j0.source, j0.received_at, j0.forwarded, j0.erased_at from journal j0
         where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
     ) j
     where d.id = any ((select deliveries_of($1::uuid[]))::uuid[])
@@ -59,7 +60,7 @@ select exists (
 -- name: undo_cancellations
 -- parameters: receipts uuid[], deliveries to leave out uuid[]
 -- index: deliveries_pkey
-select d.id, d.tenant, d.endpoint_id from deliveries d where d.id = any ((select undo_cancellations($1, $2))::uuid[]);
+select d.id, d.endpoint_id from deliveries d where d.id = any ((select undo_cancellations($1, $2))::uuid[]);
 
 -- name: take_back_turns
 -- parameters: deliveries uuid[]
@@ -67,18 +68,13 @@ select d.id, d.tenant, d.endpoint_id from deliveries d where d.id = any ((select
 select take_back_turns($1);
 
 -- name: current_deliveries
--- parameters: tenant, deliveries uuid[]
+-- parameters: deliveries uuid[]
 -- index: deliveries_pkey
 -- Omit the deliveries that could overwrite a later event at a `latest_only` endpoint. Requires hold_latest_only.
 select d.id, d.endpoint_id from deliveries d
-where d.id = any ($2::uuid[]) and d.tenant is not distinct from $1
+where d.id = any ($1::uuid[])
   and not is_outdated(d.endpoint_id, d.journal_day, d.receipt_id)
   and not precedes_forgotten(d.endpoint_id, d.journal_day, d.receipt_id, false);
-
--- name: lock_states_of_endpoints
--- parameters: endpoints uuid[]
--- index: endpoint_state_pkey
-select from endpoint_state s where s.endpoint_id = any ($1::uuid[]) order by s.endpoint_id for no key update;
 
 -- name: arrivals
 -- parameters: receipts uuid[]

@@ -25,14 +25,14 @@ select e.tenant, e.id, $keeps_retries::boolean from endpoints e where e.tenant =
 select apply_order_change($1, $2);
 
 -- name: hold_latest_only
--- parameters: tenant, endpoints uuid[]
+-- parameters: tenant or null for any, endpoints uuid[]
 -- index: endpoints_pkey
 -- Release no delivery of these `latest_only` endpoints until the transaction ends. A new event could otherwise overtake
 -- an older one that the transaction has checked with is_outdated and is about to queue.
 select pg_advisory_xact_lock_shared(series_lock(e.id))
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select e0.id, e0.tenant, e0.latest_only from endpoints e0 where e0.id = w.id offset 0) e
-where e.tenant = $1 and e.latest_only;
+where e.tenant = coalesce($1, e.tenant) and e.latest_only;
 
 -- name: replace_outdated
 -- parameters: tenant, deliveries uuid[]
