@@ -77,13 +77,14 @@ def python_calls(directory: Path) -> int:
     return sum(int.from_bytes(file.read_bytes(), sys.byteorder) for file in directory.iterdir())
 
 
-def memory_mib(relay: Deployment) -> float:
-    """Return the proportional set size that the services would have if no other process shared their files.
+def memory_mib(relay: Deployment, only: str | None = None) -> float:
+    """Return the proportional set size that the services, or `only` one, would have without sharing their files.
 
     The benchmark's own processes map the working tree's libraries, so plain PSS favors the working tree.
     """
     anonymous, files = 0, Counter[str]()
-    for pid in (process.pid for service in relay.services.values() for process in tree(service.pid)):
+    services = relay.services.values() if only is None else [relay.service(only)]
+    for pid in (process.pid for service in services for process in tree(service.pid)):
         rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
         anonymous += 1024 * int(rollup.partition("Pss_Anon:")[2].split()[0])
         files |= {each.path: each.rss - each.anonymous for each in psutil.Process(pid).memory_maps()}
