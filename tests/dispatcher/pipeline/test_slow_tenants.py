@@ -107,3 +107,14 @@ def test_endpoint_stays_slow_until_it_responds_quickly():
         scheduler.queues.identify({QUIET: CapacityHolder("acct_quiet", EndpointStanding.RESPONSIVE)}, started + 50)
         standings.append(scheduler.queues.directory.get(QUIET).holder.standing)
     assert standings == [EndpointStanding.SLOW, EndpointStanding.RESPONSIVE]
+
+
+@pytest.mark.parametrize(("tenants", "each"), [(1_000, 1), (100, 3), (30, 4)])
+def test_claim_is_divided_among_all_waiting_tenants(tenants, each):
+    scheduler = Scheduler()
+    for number in range(tenants):
+        scheduler.add(UUID(int=number), 0, CapacityHolder(f"acct_{number}", EndpointStanding.RESPONSIVE))
+
+    claimed = scheduler.claim(0, visits=64)
+
+    assert (len(claimed), max(claimed.values())) == (min(tenants, 64), each)

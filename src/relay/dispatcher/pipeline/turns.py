@@ -104,12 +104,14 @@ class ClaimTurns:
         bytes_left = CLAIM_BYTES
         lines = list(self._eligible(visits, now))
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
+        # Leave room for the lines that this claim cannot visit. Parallel requests to one host each need a connection.
+        unvisited = sum(map(len, self._lines.values())) - visits if len(lines) >= visits else 0
         del lines[visits:]
         max_per_line = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
         planned: list[tuple[EndpointProfile, int]] = []
         for index, line in enumerate(lines):
             profile, lines_left = line.profile, len(lines) - index
-            share = min(self._headroom(profile, now), _divide_up(batch, lines_left), max_per_line)
+            share = min(self._headroom(profile, now), _divide_up(batch, lines_left + unvisited), max_per_line)
             if profile.payload_bytes:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
