@@ -33,3 +33,9 @@ def test_slack_workflow_stays_a_webhook_and_is_masked(path):
     url = f"https://hooks.slack.com/{path}/plainword"
     assert (SLACK.split_webhook_url(url), SLACK.pasted_url_error(url)) == (None, None)
     assert "plainword" not in mask_url(url)
+
+
+@pytest.mark.parametrize("host", ["hooks.slack.com", "HOOKS.slack-gov.com:443"])
+@pytest.mark.parametrize("path", ["sesame", "triggers/T01/sesame", "actions/T01/42/sesame/", "new/sesame/more"])
+def test_slack_token_is_masked_whatever_the_path(host, path):
+    assert "sesame" not in mask_url(f"https://{host}/{path}")

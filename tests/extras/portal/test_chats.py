@@ -193,3 +193,13 @@ async def test_dead_webhook_gets_one_request_per_start_and_starts_are_limited(
             if not reply.is_success:
                 break
     assert reply.json()["code"] == "rate_limited"
+
+
+def test_session_never_sees_the_token_of_a_slack_workflow(portal, session):
+    url = "https://hooks.slack.com/triggers/T0123/123456/sesame"
+    created = session.call("POST", "/v1/endpoints", {"url": url})
+    path = f"/v1/endpoints/{created['id']}"
+    shown = session.call("GET", path)
+    assert "sesame" not in f"{created} {shown} {session.call('GET', '/v1/endpoints')}"
+    session.call("PATCH", path, {"url": shown["url"], "description": "Deploys"})
+    assert portal.customer.call("GET", path)["url"] == url

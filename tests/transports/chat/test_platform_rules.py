@@ -77,7 +77,7 @@ def test_pasted_discord_url_is_corrected_with_its_thread():
     ],
 )
 def test_discord_version_is_appended_unless_present(base, expected):
-    assert discord_at(base).display_url == f"{expected}/webhooks/4711/***?wait=true"
+    assert discord_at(base).url.startswith(f"{expected}/webhooks/4711/")
 
 
 def test_discord_version_6_delay_is_read_as_milliseconds():

@@ -217,9 +217,9 @@ def test_token_appears_only_in_request_url(destination: Destination, secret: str
     )
 
 
-def test_display_urls_mask_tokens() -> None:
-    assert prepared(TELEGRAM).display_url == "https://telegram.example/bot***/sendMessage"
-    assert prepared(DISCORD).display_url == "https://discord.example/api/v10/webhooks/4711/***?wait=true"
+def test_display_urls_hide_tokens_and_the_operators_base_urls() -> None:
+    assert prepared(TELEGRAM).display_url == "https://api.telegram.org/bot***/sendMessage"
+    assert prepared(DISCORD).display_url == "https://discord.com/api/v10/webhooks/4711/***?wait=true"
 
 
 def test_message_has_only_content_type_and_user_agent_headers() -> None:

@@ -24,6 +24,14 @@ _SEGMENT = re.compile(
     r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/"
     r"|triggers/[TE][A-Z0-9]+/[0-9]+/|workflows/[TE][A-Z0-9]+/A[A-Z0-9]+/[0-9]+/))?(?P<segment>[^/]+)"
 )
+# Anyone who knows a URL on one of these hosts can post to a chat.
+_CHAT_ORIGIN = re.compile(
+    r"https?://(?:hooks\.slack(?:-gov)?\.com|(?:[\w-]+\.)*webhook\.office\.com|chat\.googleapis\.com)\.?(?::[0-9]+)?",
+    re.IGNORECASE,
+)
+_SLACK_ORIGIN = re.compile(r"https?://hooks\.slack", re.IGNORECASE)
+# The parts of a Slack webhook's path that can precede its token: the kind of webhook, or an ID.
+_SLACK_PATH_PART = re.compile(r"services|triggers|workflows|[0-9]+|[ABET][A-Z0-9]{1,12}")
 # A query parameter such as "token=abc" or "api_key=abc".
 _NAMED_CREDENTIAL = re.compile(r"(?P<name>(?:password|secret|token|key|sig)[^&=]{0,32}=)[^&]+", re.IGNORECASE)
 _PATH_IN_TEXT = re.compile(r"/[\w.~%+=:;@/\\-]*[\w~=/-]")
@@ -57,6 +65,11 @@ _MIN_VOWEL_SHARE = 0.25
 def mask_url(url: str) -> str:
     """Replace a URL's credentials with asterisks. The user and password are left alone, because Relay rejects them."""
     return _replace_credentials(url, lambda _: MASK)
+
+
+def is_chat_webhook(url: str) -> bool:
+    """Return whether an HTTP URL is on a chat platform's host for webhooks, whatever its path."""
+    return _CHAT_ORIGIN.fullmatch(_split(url)["origin"] or "") is not None
 
 
 def mask_endpoint_url(url: str) -> str:
@@ -149,8 +162,10 @@ def _is_random(text: str) -> bool:
 def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
     """Return the URL with `replace` applied to each credential in its path and query."""
 
+    is_slack = is_chat_webhook(url) and _SLACK_ORIGIN.match(url)
+
     def replace_in_segment(match: re.Match[str]) -> str:
-        if match["prefix"] or looks_random(match["segment"]):
+        if match["prefix"] or looks_random(match["segment"]) or (is_slack and _may_be_slack_token(match)):
             return (match["prefix"] or "") + replace(match["segment"])
         return match[0]
 
@@ -165,6 +180,11 @@ def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
     query = "&".join(map(replace_in_parameter, parts["query"].split("&"))) if parts["query"] else ""
     path = _SEGMENT.sub(replace_in_segment, parts["path"])
     return (parts["origin"] or "") + path + parts["question_mark"] + query
+
+
+def _may_be_slack_token(segment: re.Match[str]) -> bool:
+    is_last = not segment.string[segment.end() :].strip("/")
+    return is_last or not _SLACK_PATH_PART.fullmatch(segment["segment"])
 
 
 def _split(url: str) -> re.Match[str]:

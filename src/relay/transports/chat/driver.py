@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from hashlib import sha256
 from typing import Any, NamedTuple
-from urllib.parse import parse_qsl, unquote, urlencode
+from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 import msgspec
 
@@ -45,6 +45,8 @@ from relay.transports.interface import (
 from relay.transports.redaction import Redactor, find_credentials
 
 _READS_BODY = RequestOptions(snippet_bytes=4096)
+
+_PUBLIC_PLATFORMS = Platforms()
 
 MAX_TOKEN_LENGTH = 256
 
@@ -210,9 +212,8 @@ class ChatDriver(TransportDriver):
             return chat
         target = check_url(policy, self._request_url(platforms, chat, MASK))
         if isinstance(target, EgressRejection):
-            return EgressRejection(
-                target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}"
-            )
+            # `target.detail` names the operator's host, and the caller can be a customer.
+            return EgressRejection(target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address")
         query = "" if chat.thread_id is None else f"?thread_id={chat.thread_id}"
         return ValidUrl(f"{self.name}://{chat.id}{query}", self.name)
 
@@ -241,7 +242,8 @@ class ChatDriver(TransportDriver):
             chat=chat,
             base_url=self.base_url(platforms),
             url=self._request_url(platforms, chat, token),
-            display_url=self._request_url(platforms, chat, MASK),
+            # Customers read their attempts, and must not learn the operator's base URL.
+            display_url=self._request_url(_PUBLIC_PLATFORMS, chat, MASK),
             redactor=redactor,
             headers=(("Content-Type", "application/json"), ("User-Agent", self.user_agent(user_agent))),
             timeout_seconds=destination.options.timeout_seconds or timeout_seconds,
@@ -287,10 +289,14 @@ class ChatDestination:
         notice = read_notice(claimed)
         return self.driver.message(claimed) if notice is None else self.driver.notice_message(notice)
 
+    def _with_public_host(self, text: str) -> str:
+        actual, public = urlsplit(self.url).hostname, urlsplit(self.display_url).hostname
+        return text.replace(actual, public) if actual and public else text
+
     def read(self, result: SendResult) -> SendResult:
         status = result.status_code
-        if status is None:
-            return result
+        if status is None:  # A network error can name the host.
+            return result._replace(detail=self._with_public_host(result.detail))
         if status == 429:
             result = result._replace(platform_status=PlatformStatus.THROTTLED)
         elif result.error_class is not None and 400 <= status < 500:
