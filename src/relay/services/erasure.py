@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, NamedTuple
 from uuid import UUID
 
 from pydantic import AfterValidator, BaseModel, Field
@@ -10,7 +10,7 @@ from pydantic import AfterValidator, BaseModel, Field
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import ALL_TENANTS, is_reference
-from relay.domain.auth.tenants import covers_tenant
+from relay.domain.auth.tenants import AllTenants, covers_tenant
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.subject import MAX_SUBJECT_CHARACTERS, check_subject, subject_digest
 from relay.domain.telemetry.events import ReceiptsClosed
@@ -22,8 +22,12 @@ from relay.services.response_model import ResponseModel
 from relay.store.erasure.payloads import Erasure, ErasureStore, EventIsUnfinished
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, reject
+from relay.wording.stakes import Count, EraseSubject, Stake, SubjectEvents, at_stake
 
 EXAMPLE_ERASURE = "era_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
+
+_MAX_COUNTED = 1000
+"""How many of a subject's events a confirmation counts."""
 
 
 class ErasureNew(RequestModel):
@@ -86,6 +90,14 @@ class ErasureShown(ResponseModel):
     warnings: list[str] = Field(description="Always empty.", examples=[[]])
 
 
+class WaitingErasure(NamedTuple):
+    """An erasure that keeps an event until `deadline` at most. `id` is None if the caller cannot act in `tenant`."""
+
+    id: str | None
+    tenant: str
+    deadline: str
+
+
 @command(on_full_disk=True)
 async def erase_payload(ctx: Context, receipt_id: UUID, *, if_closed: bool = False) -> None:
     """Erase an event's payload. Repeating the call changes nothing."""
@@ -103,9 +115,7 @@ async def erase_payload(ctx: Context, receipt_id: UUID, *, if_closed: bool = Fal
 @command(is_repair=True)  # On a full disk, this is allowed but limited, because every call adds a row.
 async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = None) -> ErasureShown:
     digest = subject_digest(new.subject)
-    if tenant and tenant != ALL_TENANTS:  # An erasure in a mistyped tenant would report `done`.
-        tenant = await _existing_tenant(ctx, tenant)
-    covers = await ctx.resolve_tenants(tenant or None)
+    covers = await _covered_tenants(ctx, tenant)
     store = ctx.deps.store(ErasureStore)
     if not tenant and await store.customers_have_subject(ctx.tenant, digest):
         detail = (
@@ -122,6 +132,38 @@ async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = Non
     return _show(erasure)
 
 
+@command(on_full_disk=True)
+async def finish_erasure(ctx: Context, erasure_id: UUID) -> None:
+    """Discard the deliveries that an erasure waits for. Repeating the call changes nothing."""
+    await get_erasure(ctx.client, erasure_id)
+    _count_closed(ctx, await ctx.deps.store(ErasureStore).finish_now(ctx.tenant, erasure_id, ctx.author))
+
+
+@query(Scope.ADMIN)
+async def get_erasure_stakes(ctx: Context, new: ErasureNew, tenant: str | None = None) -> list[Stake]:
+    """Return what `create_erasure` would put at stake now. The list is empty if the subject has no events."""
+    covers = await _covered_tenants(ctx, tenant)
+    counts = await ctx.deps.store(ErasureStore).count_subject(subject_digest(new.subject), covers, _MAX_COUNTED)
+    if not counts.events:
+        return []
+    is_exact = counts.events < _MAX_COUNTED
+    found = SubjectEvents(
+        Count(counts.events, is_exact), Count(counts.awaited, is_exact), Count(counts.unawaited, is_exact)
+    )
+    return at_stake(EraseSubject(waits=not new.now, found=found))
+
+
+@query()
+async def find_waiting_erasure(ctx: Context, receipt_id: UUID) -> WaitingErasure | None:
+    """Return the erasure that waits for an event's deliveries, if there is one."""
+    pending = await ctx.deps.store(ErasureStore).find_pending(ctx.tenant, receipt_id)
+    if pending is None or pending.deadline is None:
+        return None
+    may_open = ctx.is_operator or pending.tenant in (ctx.tenant, ctx.caller.home)
+    erasure_id = ids.write(ids.ERASURE, pending.id) if may_open else None
+    return WaitingErasure(erasure_id, pending.tenant, timestamps.write(pending.deadline))
+
+
 @query(Scope.ADMIN)
 async def customers_have_subject(ctx: Context, subject: str) -> bool:
     return await ctx.deps.store(ErasureStore).customers_have_subject(ctx.tenant, subject_digest(subject))
@@ -133,6 +175,12 @@ async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
     if erasure is None:
         raise not_found("erasure")
     return _show(erasure)
+
+
+async def _covered_tenants(ctx: Context, tenant: str | None) -> str | AllTenants:
+    if tenant and tenant != ALL_TENANTS:  # An erasure in a mistyped tenant would report `done`.
+        tenant = await _existing_tenant(ctx, tenant)
+    return await ctx.resolve_tenants(tenant or None)
 
 
 async def _existing_tenant(ctx: Context, reference: str) -> str:

@@ -1,4 +1,4 @@
-"""Say what an action on an endpoint or a source puts at stake, with numbers.
+"""Say what an action puts at stake, with numbers.
 
 Confirmation pages, the CLI's prompts and the API's warnings all render `at_stake`. Each action carries the facts that
 decide its effects. The sentences also suit a portal's customers, so they name no flags or API fields.
@@ -6,7 +6,7 @@ decide its effects. The sentences also suit a portal's customers, so they name n
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import assert_never
 
@@ -33,11 +33,16 @@ class Count:
         """Return a count from an endpoint's health, which stops at a limit."""
         return cls(number, is_exact=number < MAX_BACKLOG_COUNT)
 
-    def of(self, noun: str) -> str:
-        return count_of(self.number, noun) if self.is_exact else f"{self.number:,} or more {noun}s"
+    def of(self, noun: str, plural: str | None = None) -> str:
+        if self.is_exact:
+            return count_of(self.number, noun, plural)
+        return f"{self.number:,} or more {plural or noun + 's'}"
 
 
 NONE = Count()
+
+_MAX_NAMED = 5
+_UNFINISHED = ("unfinished delivery", "unfinished deliveries")
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,12 +155,68 @@ class RotateSource:
 
 @dataclass(frozen=True, slots=True)
 class DeleteSource:
-    """Deleting a source that has `kept` rejected requests."""
+    """Deleting a source that has `kept` rejected requests.
+
+    `handlers` names the endpoints that receive only this source, and `stopped` has the backlog of each one that is
+    paused or disabled.
+    """
 
     kept: Count
+    handlers: Sequence[str] = ()
+    stopped: Sequence[Backlog] = ()
 
 
-Action = Stop | Resume | Edit | Delete | Rotate | RotateSource | DeleteSource
+@dataclass(frozen=True, slots=True)
+class DeleteCustomer:
+    """Deleting a customer. `backlogs` has one item for each of its endpoints."""
+
+    backlogs: Sequence[Backlog]
+
+
+@dataclass(frozen=True, slots=True)
+class DeleteEventType:
+    """Deleting a catalog entry. `versions` counts its type's schema versions, and `channels` have documentation."""
+
+    versions: int
+    channels: Sequence[str]
+    is_archived: bool
+    is_deprecated: bool
+
+
+@dataclass(frozen=True, slots=True)
+class RevokeKey:
+    """Revoking a key. `is_own` means that the user is signed in with it."""
+
+    is_last_operator: bool
+    is_own: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class EraseEvent:
+    """Erasing one event, which has `undelivered` deliveries."""
+
+    undelivered: Count
+
+
+@dataclass(frozen=True, slots=True)
+class SubjectEvents:
+    """A subject's stored events, and their undelivered deliveries. An erasure can wait only for the `awaited` ones."""
+
+    events: Count
+    awaited: Count
+    unawaited: Count
+
+
+@dataclass(frozen=True, slots=True)
+class EraseSubject:
+    """Erasing a subject's events. `found` is None in the CLI, because the API does not count them beforehand."""
+
+    waits: bool
+    found: SubjectEvents | None = None
+
+
+_Removal = Delete | DeleteSource | DeleteCustomer | DeleteEventType | RevokeKey | EraseEvent | EraseSubject
+Action = Stop | Resume | Edit | Rotate | RotateSource | _Removal
 
 
 def at_stake(action: Action) -> list[Stake]:
@@ -167,17 +228,33 @@ def at_stake(action: Action) -> list[Stake]:
             stakes = _resuming(action)
         case Edit():
             stakes = _editing(action)
-        case Delete():
-            stakes = _deleting(action.backlog)
         case Rotate():
             stakes = _rotating(action)
         case RotateSource():
             stakes = _rotating_source(action)
+        case _:
+            stakes = _removing(action)
+    return list(stakes)
+
+
+def _removing(action: _Removal) -> Iterator[Stake]:
+    match action:
+        case Delete():
+            yield from _deleting(action.backlog)
         case DeleteSource():
-            stakes = _deleting_source(action.kept)
+            yield from _deleting_source(action)
+        case DeleteCustomer():
+            yield from _deleting_customer(action.backlogs)
+        case DeleteEventType():
+            yield from _deleting_event_type(action)
+        case RevokeKey():
+            yield from _revoking(action)
+        case EraseEvent():
+            yield from _erasing_event(action.undelivered)
+        case EraseSubject():
+            yield from _erasing_subject(action)
         case _:
             assert_never(action)
-    return list(stakes)
 
 
 def warnings_of(stakes: Iterable[Stake]) -> list[str]:
@@ -314,9 +391,89 @@ def _rotating_source(rotation: RotateSource) -> Iterator[Stake]:
         yield Stake("handlers_switch", text, handlers)
 
 
-def _deleting_source(kept: Count) -> Iterator[Stake]:
-    text = "Relay will reject the source's requests. Accepted events are still delivered."
-    yield Stake("final", text, is_warning=False)
-    if kept:
+def _deleting_source(deletion: DeleteSource) -> Iterator[Stake]:
+    yield Stake("final", "Relay will reject the source's requests. Accepted events are kept.", is_warning=False)
+    if kept := deletion.kept:
         text = f"{kept.of('rejected request')} will be deleted, including any that the vendor will not send again."
         yield Stake("destroyed", text, kept)
+    if handlers := deletion.handlers:
+        them = inflect(len(handlers), "it", "them")
+        text = f"{_list(handlers)} will get no new events. Give {them} another source, or delete {them} too."
+        yield Stake("orphaned", text, Count(len(handlers)))
+    holding = [backlog.waiting for backlog in deletion.stopped if backlog.waiting]
+    if held := sum(holding, NONE):
+        handlers_text = count_of(len(holding), "paused or disabled handler")
+        yield Stake("held", f"{held.of('waiting event')} will not be sent until you resume {handlers_text}.", held)
+
+
+def _list(names: Sequence[str]) -> str:
+    rest = f" and {len(names) - _MAX_NAMED:,} more" if len(names) > _MAX_NAMED else ""
+    return ", ".join(names[:_MAX_NAMED]) + rest
+
+
+def _deleting_customer(backlogs: Sequence[Backlog]) -> Iterator[Stake]:
+    if waiting := sum((backlog.waiting for backlog in backlogs), NONE):
+        yield Stake("failed", f"{waiting.of('waiting event')} will never be sent.", waiting)
+    if missing := sum((backlog.missing for backlog in backlogs), NONE):
+        yield Stake("abandoned", f"{missing.of('missing event')} can never be resent.", missing)
+    endpoints = f"{count_of(len(backlogs), 'endpoint')}, " if backlogs else ""
+    text = f"The customer's {endpoints}keys and events will be deleted. You cannot undo this."
+    yield Stake("final", text, Count(len(backlogs)), is_warning=False)
+
+
+def _deleting_event_type(deletion: DeleteEventType) -> Iterator[Stake]:
+    text = "The type's description, example and documented fields will be deleted. Events and subscriptions remain."
+    yield Stake("final", text, is_warning=False)
+    if channels := deletion.channels:
+        text = f"Its documentation for {count_of(len(channels), 'channel')} will be deleted too: {_list(channels)}."
+        yield Stake("channel_docs", text, Count(len(channels)))
+    if not (versions := Count(deletion.versions)):
+        return
+    place = "archived" if deletion.is_archived else "in the catalog"
+    yield Stake("stays", f"It stays {place}, because it has {versions.of('schema version')}.", versions, False)
+    if deletion.is_deprecated and not deletion.is_archived:
+        yield Stake("undeprecated", "It will no longer be marked as deprecated.")
+
+
+def _revoking(revocation: RevokeKey) -> Iterator[Stake]:
+    text = "Requests that use this key will be rejected immediately. Events that it already sent are kept."
+    yield Stake("final", text, is_warning=False)
+    if revocation.is_own:
+        yield Stake("signed_out", "You are signed in with this key. Revoking it signs you out everywhere.")
+    if revocation.is_last_operator:
+        yield Stake(
+            "last_operator",
+            "This is the last operator key. No other key can manage every tenant, or create an operator key. "
+            "Create another one first, or you will need access to Relay's database to get one.",
+        )
+
+
+def _erasing_event(undelivered: Count) -> Iterator[Stake]:
+    if undelivered:
+        yield _discarding(undelivered)
+    text = "Relay will erase the payload and the endpoints' stored responses. You cannot undo this."
+    yield Stake("final", f"{text} The event can never be sent again.", is_warning=False)
+
+
+def _discarding(deliveries: Count) -> Stake:
+    return Stake("discarded", f"{deliveries.of(*_UNFINISHED)} will be discarded, and never sent.", deliveries)
+
+
+def _erasing_subject(erasure: EraseSubject) -> Iterator[Stake]:
+    found = erasure.found
+    events = found.events.of("event") if found else "the subject's events"
+    text = f"Relay will erase the payloads and stored responses of {events}. You cannot undo this."
+    yield Stake("final", text, found.events if found else NONE, is_warning=False)
+    wait = "Until then, their events stay readable and can be sent."
+    if found is None and erasure.waits:
+        yield Stake("discarded", "Dead letters, and deliveries that their sender scheduled, will be discarded.")
+        yield Stake("awaited", f"The erasure waits up to a day for other unfinished deliveries. {wait}")
+    elif found is None:
+        yield Stake("discarded", "Every unfinished delivery will be discarded, and never sent.")
+    else:
+        if discarded := found.unawaited if erasure.waits else found.unawaited + found.awaited:
+            yield _discarding(discarded)
+        if erasure.waits and (awaited := found.awaited):
+            wait = wait if awaited.number != 1 else "Until then, its event stays readable and can be sent."
+            text = f"The erasure waits up to a day for {awaited.of(*_UNFINISHED)}. {wait}"
+            yield Stake("awaited", text, awaited)

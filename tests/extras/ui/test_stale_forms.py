@@ -97,6 +97,7 @@ EDITS = {
 # change that its user can miss is the same one. A source's `resume` changes only listed handlers that are still paused.
 NOT_EDITS = {
     "/console": "sign-in sign-out start erasures endpoints/new customers/{id}/portal replays/{id}/cancel recoveries",
+    "/console/erasures/{id}": "finish",
     "/console/recoveries/{id}": "cancel",
     "/console/dead-letters": "discard redrive jobs/{id}/cancel",
     "/console/receipts/{id}": "ack cancel cancel-event discard erase redrive resend send-now uncancel-event",

@@ -193,7 +193,12 @@ def test_cloudflare_block_throttles_instead_of_disabling(body: object, headers: 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
 def test_result_without_response_is_unchanged(destination: Destination) -> None:
     result = SendResult(error_class=ErrorClass.CONNECT_REFUSED, detail="refused")
-    assert prepared(destination).read(result) is result
+    assert prepared(destination).read(result) == result
+
+
+def test_network_error_hides_the_operators_host() -> None:
+    result = SendResult(error_class=ErrorClass.CONNECT_REFUSED, detail="Failed to connect to telegram.example")
+    assert prepared(TELEGRAM).read(result).detail == "Failed to connect to api.telegram.org"
 
 
 @pytest.mark.parametrize(("destination", "token", "secret"), [(TELEGRAM, BOT, BOT_SECRET), (DISCORD, HOOK, HOOK)])

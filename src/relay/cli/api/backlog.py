@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from relay.api_client import ApiClient
@@ -13,7 +14,7 @@ from relay.wording.left_behind import describe_missing
 from relay.wording.stakes import Backlog, Delete, Resume, Rules, Stop, as_prompt, at_stake
 
 if TYPE_CHECKING:
-    from relay.api_responses import EndpointHealthShown, EndpointShown
+    from relay.api_responses import EndpointHealthListed, EndpointHealthShown, EndpointShown
 
 
 def show_with_backlog(relay: ApiClient, path: str, endpoint: EndpointShown, streams: Streams) -> None:
@@ -79,6 +80,16 @@ def note_effects(relay: ApiClient, path: str, endpoint: EndpointShown, streams: 
 
 def _read_backlog(relay: ApiClient, path: str) -> Backlog:
     health: EndpointHealthShown = relay.call("GET", f"{path}/health")
+    return _backlog(health)
+
+
+def read_backlogs(relay: ApiClient, **filters: str) -> list[Backlog]:
+    """Return the backlog of each of the tenant's endpoints that match the filters."""
+    listed: Iterator[EndpointHealthListed] = relay.pages("/v1/endpoint-health", filters)
+    return [_backlog(health) for health in listed]
+
+
+def _backlog(health: EndpointHealthShown | EndpointHealthListed) -> Backlog:
     return Backlog.of_health(
         pending=health["pending"],
         scheduled=health["scheduled"],

@@ -54,6 +54,7 @@ class AuditAction(OpenEnum):
     PAYLOAD_ERASE = "payload.erase"
     RESPONSE_ERASE = "response.erase"
     ERASURE_CREATE = "erasure.create"
+    ERASURE_FINISH = "erasure.finish"
     RECEIPT_REDRIVE = "receipt.redrive"
     RECEIPT_CANCEL = "receipt.cancel"
     RECEIPT_UNCANCEL = "receipt.uncancel"

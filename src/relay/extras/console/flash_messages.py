@@ -42,13 +42,14 @@ FLASH_MESSAGES: Mapping[str, str] = {
     "tenant_made": "Tenant created. To create keys for it, switch to it and open Keys.",
     "customer_made": "Customer created.",
     "tenant_changed": "Tenant updated.",
+    "customer_removed": "Customer deleted. Its waiting events will not be sent.",
     "tenant_removed": "Tenant removed.",
     "recipient_removed": "Recipient removed.",
     "notice_tested": "Test requested.",
     "delay_changed": "Delay updated.",
     "event_type_put": "Event type saved.",
     "example_mismatch": "Saved, but the event type's example did not pass its newest schema. Check the example.",
-    "event_type_removed": "Description and example deleted.",
+    "event_type_removed": "Catalog entry deleted.",
     "schema_put": "Schema saved.",
     "schema_removed": "Schema deleted.",
     "redriven": "Resend requested.",
@@ -59,6 +60,7 @@ FLASH_MESSAGES: Mapping[str, str] = {
     "nothing_discarded": "Nothing was discarded. The dead letters were already resent, acknowledged or discarded.",
     "event_canceled": "Event canceled.",
     "event_uncanceled": "Cancellation undone.",
+    "erasure_finishing": "The erasure no longer waits for deliveries.",
     "payload_erased": "Payload erased.",
     "customers_not_erased": (
         "A customer has events with this subject, and they were not erased. To erase them, choose Organization and "

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Literal
 from uuid import UUID
@@ -19,7 +20,7 @@ from relay.services.endpoints.transformations.shared import shared_script
 from relay.services.endpoints.warnings import describe_rotation
 from relay.services.parsing import not_found
 from relay.store.endpoints.excluded import ExcludedCanceler, ExcludedDeliveries, changes_subscription, rule_of
-from relay.store.endpoints.health import MAX_COUNTED, EndpointHealthReader
+from relay.store.endpoints.health import MAX_COUNTED, EndpointHealthReader, EndpointQueueHealth
 from relay.wording.stakes import NONE, Backlog, Count, Delete, Edit, Resume, Rotate, Rules, Stake, Stop, at_stake
 
 EndpointAction = Literal["pause", "disable", "resume", "delete", "rotate"]
@@ -98,10 +99,19 @@ def read_rotation(ctx: Context, endpoint: Endpoint, overlap_seconds: float) -> R
 
 
 async def _read_backlog(ctx: Context, endpoint: Endpoint) -> Backlog:
-    health = await ctx.deps.store(EndpointHealthReader).get_many(endpoint.tenant, [endpoint.id])
-    if not health:
+    backlogs = await read_backlogs(ctx, endpoint.tenant, [endpoint.id])
+    if not backlogs:
         raise not_found("endpoint")
-    queue = health[0].queue
+    return backlogs[0]
+
+
+async def read_backlogs(ctx: Context, tenant: str, endpoints: Sequence[UUID]) -> list[Backlog]:
+    """Return the backlog of each of the endpoints that still exists."""
+    found = await ctx.deps.store(EndpointHealthReader).get_many(tenant, endpoints) if endpoints else []
+    return [_backlog(health.queue) for health in found]
+
+
+def _backlog(queue: EndpointQueueHealth) -> Backlog:
     return Backlog.of_health(
         pending=queue.pending,
         scheduled=queue.scheduled,

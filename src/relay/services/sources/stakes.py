@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Literal
 from uuid import UUID
 
+from relay.domain.endpoints.config import EndpointState
 from relay.services.context import Context, query
+from relay.services.endpoints.stakes import read_backlogs
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
 from relay.store.sources.source_rows import SourceRow
@@ -20,8 +22,14 @@ async def get_source_stakes(ctx: Context, source_id: UUID, action: Literal["dele
     except NoSuchSource:
         raise not_found("source") from None
     if action == "delete":
-        return at_stake(DeleteSource(Count(await ctx.deps.rejections.count(source))))
+        return at_stake(await _read_deletion(ctx, source))
     return at_stake(await read_rotation(ctx, source))
+
+
+async def _read_deletion(ctx: Context, source: SourceRow) -> DeleteSource:
+    links = await ctx.endpoints.links(ctx.tenant, [source.name])
+    stopped = await read_backlogs(ctx, ctx.tenant, [link.id for link in links if link.state != EndpointState.ACTIVE])
+    return DeleteSource(Count(await ctx.deps.rejections.count(source)), [link.name for link in links], stopped)
 
 
 async def read_rotation(ctx: Context, source: SourceRow) -> RotateSource:

@@ -173,6 +173,11 @@ class CredentialStore:
         """Set `last_used_at` on the keys whose secrets have these hashes. The credentials version stays the same."""
         await self.database.execute("mark_keys_used", digests)
 
+    async def only_operator_key(self) -> UUID | None:
+        """Return the ID of the active operator key, if there is exactly one."""
+        rows = await self.database.fetch("list_operator_keys", 2)
+        return rows[0]["id"] if len(rows) == 1 else None
+
     async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, credentials_version: int) -> None:
         """Revoke a key. Raise `NoSuchKey`, `OperatorKeyProtected` or `LastAdminKey` on failure."""
         async with self.change_transaction(tenant, credentials_version) as connection:

@@ -167,6 +167,14 @@ select exists (select from tenants t where t.id = $1 and t.kind = 'customer')
     or exists (select from active k where k.tenant = $1 and 'admin' = any (k.scopes))
     or exists (select from active k where 'operator' = any (k.scopes));
 
+-- name: list_operator_keys
+-- parameters: limit
+-- index:
+-- Return the IDs of some active operator keys. This may read every tenant's keys.
+select k.id from keys k
+where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) and 'operator' = any (k.scopes)
+limit $1;
+
 -- name: revoke_keys_of_source
 -- parameters: tenant, source id
 -- index: keys_source or keys_page

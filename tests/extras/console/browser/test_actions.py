@@ -101,6 +101,18 @@ async def create_key(user: User) -> None:
     await user.follow("/console/settings/keys")
 
 
+async def finish_erasure(user: User) -> None:
+    subject, event_type = new_name("user"), new_name("invoice.delayed")
+    endpoint = {"url": "http://127.0.0.1:9/delayed", "event_types": [event_type], "delay_seconds": 3600}
+    user.relay.call("POST", "/v1/endpoints", endpoint)
+    user.relay.send(event_type, relay_subject=subject)
+    erasure_id = user.relay.call("POST", "/v1/erasures", {"subject": subject})["id"]
+    await user.open(f"/console/erasures/{erasure_id}")
+    await user.page.locator("details.confirm summary").click()
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/erasures/{erasure_id}")["status"] == "done"
+
+
 async def revoke_key(user: User) -> None:
     name = new_name("leaves")
     user.relay.call("POST", "/v1/keys", {"name": name, "scopes": ["read"]})
@@ -325,6 +337,7 @@ async def erase_subject(user: User) -> None:
     await user.open("/console/erasures")
     await user.fill(subject=subject)
     await user.submit()
+    await user.submit()  # The confirmation.
     assert user.relay.call("GET", f"/v1/erasures/{user.page.url.rpartition('/')[2]}")["total"] == 1
 
 
@@ -479,6 +492,7 @@ ACTIONS: Mapping[str, Action] = {
     "/console/receipts/{id}/cancel-event": cancel_event,
     "/console/receipts/{id}/erase": erase_payload,
     "/console/erasures": erase_subject,
+    "/console/erasures/{id}/finish": finish_erasure,
     "/console/dead-letters/discard": discard_by_filter,
     "/console/endpoints/new": create_endpoint,
     "/console/endpoints/{id}/edit": edit_endpoint,

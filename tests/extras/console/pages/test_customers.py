@@ -87,7 +87,7 @@ async def test_new_customer_is_shown_and_deleting_it_returns_to_the_customers(ha
 
     dee = (await harness.relay.get("/v1/tenants/dee")).json()["id"]
     await browser.get(f"{TENANTS}/{dee}/settings?tenant={dee}")
-    removed = await browser.post(f"{TENANTS}/{dee}/remove?tenant={dee}", {})
+    removed = await browser.post(f"{TENANTS}/{dee}/remove?tenant={dee}", {"confirmed": "yes"})
     assert urlsplit(removed.location).path == "/console/customers"
     page = await browser.get(removed.location)
     assert page.status == 200
@@ -100,6 +100,6 @@ async def test_operator_stays_in_the_organization_after_deleting_a_customer(harn
     browser = harness.browser()
     await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
     await browser.get(f"{TENANTS}/{ada}/settings?tenant={ada}")
-    removed = urlsplit((await browser.post(f"{TENANTS}/{ada}/remove?tenant={ada}", {})).location)
+    removed = urlsplit((await browser.post(f"{TENANTS}/{ada}/remove?tenant={ada}", {"confirmed": "yes"})).location)
     assert removed.path == "/console/customers"
     assert parse_qs(removed.query)["tenant"] == [organization.id]

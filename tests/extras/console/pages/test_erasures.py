@@ -6,6 +6,8 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.support.organizations import create_organization
 
+CONFIRMED = {"confirmed": "yes"}
+
 
 async def test_payload_is_erased_after_confirmation(harness, browser):
     url = f"/console/receipts/{(await harness.relay.post_event())['receipt_id']}"
@@ -29,7 +31,9 @@ async def test_subject_is_erased(harness, browser):
     await harness.relay.post_event(Relay_Subject="ada")
     await browser.get("/console/erasures")
     assert (await browser.post("/console/erasures", {"subject": ""})).status == 422
-    page = await browser.get((await browser.post("/console/erasures", {"subject": "ada"})).location)
+    assert (await browser.post("/console/erasures", {"subject": "ada"})).values("data-stake") == ["final"]
+    assert not await harness.relay.sql("select from erasures")
+    page = await browser.get((await browser.post("/console/erasures", {"subject": "ada", **CONFIRMED})).location)
     assert page.values("data-status") == ["done"]
     assert "relay events erase --search" in page.markup
     assert len(await harness.relay.sql("select from journal where erased_at is not null")) == 1
@@ -40,7 +44,8 @@ async def test_erasure_shows_its_deadline_unless_it_discards_deliveries(harness,
     await harness.relay.post_event(Relay_Subject="ada")
     await browser.get("/console/erasures")
     for when, status in (("", "running"), ("now", "done")):
-        page = await browser.get((await browser.post("/console/erasures", {"subject": "ada", "when": when})).location)
+        form = {"subject": "ada", "when": when, **CONFIRMED}
+        page = await browser.get((await browser.post("/console/erasures", form)).location)
         assert (page.values("data-status"), "data-deadline" in page.markup) == ([status], status == "running")
 
 
@@ -51,7 +56,7 @@ async def test_operator_erases_only_in_the_organization_on_the_form(harness):
         await harness.relay.post_event(Relay_Subject="grace")
     browser = harness.browser()
     await browser.sign_in((await harness.relay.credentials.key("operator", tenant="acct_org")).secret)
-    await browser.post("/console/erasures", {"subject": "grace", "covers": "*"})
+    await browser.post("/console/erasures", {"subject": "grace", "covers": "*", **CONFIRMED})
     erased = await harness.relay.sql("select tenant from journal where erased_at is not null")
     assert [tenant for (tenant,) in erased] == [organization.customers["ada"]]
 
@@ -65,7 +70,7 @@ async def test_erasure_that_leaves_a_customers_events_says_so(harness, subject, 
     await harness.relay.post_event(Relay_Subject="grace")
     browser = harness.browser()
     await browser.sign_in(organization.secret)
-    done = await browser.post("/console/erasures", {"subject": subject, "covers": covers})
+    done = await browser.post("/console/erasures", {"subject": subject, "covers": covers, **CONFIRMED})
     assert (done.status, "customers_not_erased" in done.reply.headers["location"]) == (303, warns)
 
 
@@ -85,3 +90,30 @@ async def test_event_that_waits_for_its_erasure_offers_no_resend(harness, browse
     await harness.relay.send("POST", "/v1/erasures", {"subject": "ada"})
 
     assert f"{url}/resend" not in (await browser.get(url)).markup
+
+
+@pytest.mark.parametrize(("when", "effect"), [("", "awaited"), ("now", "discarded")])
+async def test_confirmation_says_what_happens_to_a_delayed_delivery(harness, browser, when, effect):
+    await harness.relay.create(delay_seconds=3600)
+    await harness.relay.post_event(Relay_Subject="ada")
+    await browser.get("/console/erasures")
+    page = await browser.post("/console/erasures", {"subject": "ada", "when": when})
+    assert page.values("data-stake") == ["final", effect]
+
+
+async def test_waiting_erasure_is_shown_on_its_events_and_can_finish_now(harness, browser):
+    await harness.relay.create(delay_seconds=3600)
+    covered = f"/console/receipts/{(await harness.relay.post_event(Relay_Subject='ada'))['receipt_id']}"
+    await browser.get("/console/erasures")
+    erasure = (await browser.post("/console/erasures", {"subject": "ada", **CONFIRMED})).location
+    later = f"/console/receipts/{(await harness.relay.post_event(Relay_Subject='ada'))['receipt_id']}"
+    assert "data-waiting-erasure" in (await browser.get(covered)).markup
+    assert "data-waiting-erasure" not in (await browser.get(later)).markup
+
+    assert f"{erasure}/finish" in (await browser.get(erasure)).values("action")
+    for _ in range(2):
+        page = await browser.get((await browser.post(f"{erasure}/finish")).location)
+        assert page.values("data-status") == ["done"]
+    assert "data-erased" in (await browser.get(covered)).markup
+    assert "data-erased" not in (await browser.get(later)).markup
+    assert len(await harness.relay.sql("select from audit where action = 'erasure.finish'")) == 1

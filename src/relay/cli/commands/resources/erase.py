@@ -19,9 +19,10 @@ from relay.cli.input.tenant import Reach
 from relay.cli.output.streams import Streams
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.search.mentions import why_too_broad
+from relay.wording.stakes import Count, EraseEvent, EraseSubject, as_prompt, at_stake
 
 if TYPE_CHECKING:
-    from relay.api_responses import ErasureShown
+    from relay.api_responses import ErasureShown, ReceiptDetail
 
 STALLED_SECONDS = 60.0
 
@@ -74,16 +75,23 @@ def command(
     if search is not None:
         erase_mentions(relay, streams, search.strip(), no_customers=no_customers, yes=yes)
         return
-    where = " in every tenant that your key can reach" if relay.spans_tenants else ""
-    confirm_unless(
-        yes, f"Permanently erase {receipt_id or 'all events of this subject'}{where}?", "Nothing was erased."
-    )
+    if not yes:
+        confirm_unless(yes, _prompt(relay, receipt_id, now=now), "Nothing was erased.")
     if subject is not None:
         _erase_subject(relay, streams, subject, no_customers=no_customers, now=now)
         return
     relay.call("DELETE", f"/v1/receipts/{quote(str(receipt_id), safe='')}/payload")
     streams.mark_done("the payload was erased")
     streams.result({"receipt_id": receipt_id, "erased": True}, "Payload erased.")
+
+
+def _prompt(relay: ApiClient, receipt_id: str | None, *, now: bool) -> str:
+    if receipt_id is None:
+        where = " in every tenant that your key can reach" if relay.spans_tenants else ""
+        return as_prompt(at_stake(EraseSubject(waits=not now)), f"Permanently erase all events of this subject{where}?")
+    receipt: ReceiptDetail = relay.call("GET", f"/v1/receipts/{quote(receipt_id, safe='')}")
+    undelivered = sum(each["status"] != "delivered" and not each["discarded_at"] for each in receipt["deliveries"])
+    return as_prompt(at_stake(EraseEvent(Count(undelivered))), f"Permanently erase {receipt_id}?")
 
 
 def _erase_subject(relay: ApiClient, streams: Streams, subject: str, *, no_customers: bool, now: bool) -> None:

@@ -110,16 +110,23 @@ def _check_loaded_bytes(size: int) -> None:
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=_MAX_LOADED_BYTES)
 
 
-def plan_type_removals(plan: Plan, catalog: Catalog, given: dict[str, Fields], *, flagged: bool) -> None:
-    """Plan to remove the unlisted entries with or without feature flags."""
+def plan_type_removals(plan: Plan, catalog: Catalog, given: dict[str, Fields], *, after_schemas: bool) -> None:
+    """Plan to remove the unlisted entries. Removing a flagged or archived one depends on which schemas remain."""
     unlisted = sorted(catalog.entries.keys() - given.keys())
-    for name in [name for name in unlisted if ("feature_flags" in catalog.entries[name]) == flagged]:
+    for name in [name for name in unlisted if _is_hidden(catalog.entries[name]) == after_schemas]:
         removed = catalog.entries.pop(name)
-        if flagged and any(schema.type == name for schema in catalog.schemas):
+        has_schema = any(schema.type == name for schema in catalog.schemas)
+        if has_schema and removed == _entry_fields(CatalogEntry(archived=True)):
+            continue  # A removal leaves exactly this entry.
+        if has_schema and "feature_flags" in removed:
             plan.reject(("event_types", name), event_types.REMOVAL_WOULD_REVEAL)
         plan.warnings += removal_warnings(name, removed)
         _warn_of_removed_channels(plan, name, removed, kept={})
         plan.add("remove", ("event_types", name), partial(event_types.remove_event_type, name=name))
+
+
+def _is_hidden(entry: Fields) -> bool:
+    return "feature_flags" in entry or bool(entry.get("archived"))
 
 
 def _warn_of_removed_channels(plan: Plan, name: str, old: Fields, kept: PlainDocs) -> None:

@@ -217,7 +217,10 @@ async def get_event_type(client: ApiClient, event_type: TypeInPath) -> Response:
     raw=True,
 )
 async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
-    """Delete an event type's catalog entry. Its schemas, events and subscriptions remain."""
+    """Delete an event type's catalog entry. Its schemas, events and subscriptions remain.
+
+    An archived type that has a schema stays archived.
+    """
     await event_types.remove_event_type(client, event_type)
 
 

@@ -33,7 +33,6 @@ from relay.services.endpoints.source_links import rules as source_rules
 from relay.services.endpoints.source_links import vendor_conflicts
 from relay.services.endpoints.warnings import operational_warnings
 from relay.services.parsing import not_found
-from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.sources.source_rows import SourceRow
@@ -49,20 +48,6 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
     unchecked = routing.unchecked(_sources_matching(routing, endpoint), without=endpoint.config.name)
     after_removal = routing.with_endpoint(endpoint.config.name, None)
     return after_removal.unreceived_since(routing) + unchecked
-
-
-@query()
-async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
-    """Warn about the endpoints that receive only this source."""
-    try:
-        source = await ctx.sources.source(ctx.tenant, source_id)
-    except NoSuchSource:
-        raise not_found("source") from None
-    return [
-        f'{endpoint.name}: It gets no events without the source "{source.name}". Change its source, or remove it too.'
-        for endpoint in (await ctx.deps.endpoints.routing.endpoints(ctx.tenant)).values()
-        if endpoint.source == source.name
-    ]
 
 
 async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:

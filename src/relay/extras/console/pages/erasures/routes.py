@@ -17,6 +17,7 @@ from relay.services.parsing import parse_body
 from relay.services.receipts.service import get_receipt
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ProblemError
+from relay.wording.stakes import Count, EraseEvent, EraseSubject, at_stake
 
 PATH = "/console/erasures"
 
@@ -25,7 +26,9 @@ async def confirm_payload(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     receipt = await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
     url = receipt_url(receipt.receipt_id)
-    return visit.page("erasures/payload.html", title="Erase the payload", receipt=receipt, url=url)
+    undelivered = sum(each.status != "delivered" and not each.discarded_at for each in receipt.deliveries)
+    stakes = at_stake(EraseEvent(Count(undelivered)))
+    return visit.page("erasures/payload.html", title="Erase the payload", receipt=receipt, url=url, stakes=stakes)
 
 
 async def erase_payload(visit: PageVisit) -> Response:
@@ -54,6 +57,10 @@ async def create_erasure(visit: PageVisit) -> Response:
     try:
         fields = {"subject": visit.form.text("subject").strip(), "now": visit.form.text("when") == "now"}
         new = parse_body(erasure.ErasureNew, fields)
+        if not visit.form.has("confirmed") and (
+            stakes := await erasure.get_erasure_stakes(visit.client, new, visit.form.text("covers"))
+        ):
+            return visit.page("erasures/confirm.html", title="Erase a subject's events", stakes=stakes, form=visit.form)
         created = await erasure.create_erasure(visit.client, new, visit.form.text("covers"))
     except ProblemError as rejection:
         return await show_form(visit, form_errors(rejection, ("subject",)))
@@ -67,7 +74,16 @@ async def show_erasure(visit: PageVisit) -> Response:
     found = await erasure.get_erasure(visit.client, visit.path_id(ids.ERASURE))
     caller = visit.client.caller
     omits_customers = caller.is_organization and found.covers == caller.tenant
-    return visit.page("erasures/progress.html", title="Erasure", erasure=found, omits_customers=omits_customers)
+    stakes = at_stake(EraseSubject(waits=False))
+    return visit.page(
+        "erasures/progress.html", title="Erasure", erasure=found, omits_customers=omits_customers, stakes=stakes
+    )
+
+
+async def finish_erasure(visit: PageVisit) -> Response:
+    erasure_id = visit.path_id(ids.ERASURE)
+    await erasure.finish_erasure(visit.client, erasure_id)
+    return visit.redirect_with_flash(f"{PATH}/{ids.write(ids.ERASURE, erasure_id)}", "erasure_finishing")
 
 
 routes = [
@@ -76,4 +92,5 @@ routes = [
     Route(PATH, page_endpoint(show_form), methods=["GET"]),
     Route(PATH, page_endpoint(create_erasure), methods=["POST"]),
     Route(f"{PATH}/{{id}}", page_endpoint(show_erasure), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/finish", page_endpoint(finish_erasure), methods=["POST"]),
 ]

@@ -20,6 +20,7 @@ from relay.extras.ui.rendering import as_json
 from relay.services.context import Client
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import get_endpoints
+from relay.services.erasure import WaitingErasure, find_waiting_erasure
 from relay.services.receipts.excluded import ExcludedEndpointList, ExcludedEndpointShown, list_excluded_endpoints
 from relay.services.receipts.explanations import Explanation
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
@@ -137,6 +138,7 @@ class ReceiptSnapshot:
     withheld_headers: Mapping[str, list[str]]
     """The names of the vendor's headers that a handler does not get, by delivery id."""
     excluded: ExcludedEndpointList
+    erasure: WaitingErasure | None = None
 
     def excluded_label(self, excluded: ExcludedEndpointShown) -> str:
         endpoint = self.endpoints.get(excluded.endpoint_id)
@@ -196,7 +198,11 @@ async def _load_details(
     )
     attempts = {detail.id: detail.attempts for detail in details if detail is not None}
     withheld = {detail.id: detail.withheld_headers for detail in details if detail is not None}
-    return ReceiptSnapshot(receipt, explained.explanations, listing, attempts, endpoints, body, withheld, excluded)
+    is_open = receipt.state == "open"
+    erasure = await find_waiting_erasure(client, ids.parse(ids.RECEIPT, receipt.receipt_id)) if is_open else None
+    return ReceiptSnapshot(
+        receipt, explained.explanations, listing, attempts, endpoints, body, withheld, excluded, erasure
+    )
 
 
 async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) -> bytes | None:

@@ -48,6 +48,7 @@ _VERBS = {
     "discard_rejections": "Discarded {} rejections",
     "withdraw": "Withdrew {}",
     "erase": "Erased {}",
+    "finish": "Ended the wait of {}",
     "redrive": "Resent {}",
     "send_now": "Sent {} now",
     "cancel": "Canceled {}",

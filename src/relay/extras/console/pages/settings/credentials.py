@@ -31,6 +31,7 @@ from relay.services.sources.preparation import NO_SECRET
 from relay.services.sources.vendor_models import SourceRotation
 from relay.web.problems import ProblemError
 from relay.web.public_url import base_url
+from relay.wording.stakes import RevokeKey, at_stake
 
 KEYS, SOURCES = f"{PATH}/keys", f"{PATH}/sources"
 
@@ -55,6 +56,8 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
     callers_key = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
     now = visit.deps.runtime.now()
     scopes = (*_SCOPES, _OPERATOR_SCOPE) if visit.is_operator else _SCOPES
+    last_operator = await keys.find_last_operator_key(visit.client)
+    stakes = {key.id: at_stake(RevokeKey(key.id == last_operator, key.name == callers_key)) for key in result.data}
     return visit.page(
         "settings/keys.html",
         status=422 if errors else 200,
@@ -64,6 +67,7 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         customers=await visit.customer_labels(key.tenant for key in result.data),
         expired={key.id for key in result.data if key.expires_at and datetime.fromisoformat(key.expires_at) <= now},
         own=callers_key,
+        stakes=stakes,
         links=listing.links(result.next_cursor),
         scopes=scopes,
         form=visit.form,

@@ -237,6 +237,9 @@ async def change_tenant(visit: PageVisit) -> Response:
 async def remove_tenant(visit: PageVisit) -> Response:
     try:
         removed = await tenants.get_tenant(_client(visit), parse_tenant_id(visit.request.path_params["id"]))
+        if removed.parent and not visit.form.has("confirmed"):
+            stakes = await tenants.get_deletion_stakes(_client(visit), removed.id)
+            return visit.page("settings/remove_customer.html", title="Delete customer", shown=removed, stakes=stakes)
         await tenants.remove_tenant(_client(visit), removed.id)
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, ()))
@@ -244,7 +247,9 @@ async def remove_tenant(visit: PageVisit) -> Response:
     back, next_tenant = _list_url(visit), ALL_TENANTS if visit.caller.home else None
     if removed.parent and visit.is_operator:
         back, next_tenant = customers.PATH, removed.parent
-    return visit.redirect_with_flash(tenant_url(back, next_tenant), "tenant_removed")
+    return visit.redirect_with_flash(
+        tenant_url(back, next_tenant), "customer_removed" if removed.parent else "tenant_removed"
+    )
 
 
 async def switch_tenant(visit: PageVisit) -> Response:

@@ -30,7 +30,6 @@ from relay.extras.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.extras.ui import wording
 from relay.extras.ui.stale_forms import find_stale, with_shown
 from relay.services.endpoints.source_links.fan_out import list_sent_types
-from relay.services.endpoints.source_links.routing_checks import source_removal_warnings
 from relay.services.fields import PageQuery, ScopedPageQuery
 from relay.services.left_behind import without_repair_warnings
 from relay.services.parsing import not_found, parse_body
@@ -99,16 +98,15 @@ async def show_source(
     source_id = visit.path_id(ids.SOURCE)
     source = await sources.get_source(visit.client, source_id, base_url(visit.request.scope))
     (flow,) = await load_flows(visit, [source], limit=ENDPOINTS_ON_PAGE)
-    deletion = rotation = []
+    deletion, rotation = [], []
     if visit.may_change:
-        deletion = [stake.text for stake in await get_source_stakes(visit.client, source_id, "delete")]
-        deletion += await source_removal_warnings(visit.client, source_id)
+        deletion = await get_source_stakes(visit.client, source_id, "delete")
         rotation = [stake.text for stake in await get_source_stakes(visit.client, source_id, "rotate")]
     common = {
         "title": source.name,
         "source": source,
         "flow": flow,
-        "deletion_stakes": " ".join(deletion),
+        "deletion_stakes": deletion,
         "sent_types": await list_sent_types(visit.client, source),
         "events": await _recent_events(visit, source),
         "rotation_stakes": " ".join(rotation),
