@@ -130,6 +130,15 @@ class Delete:
 
 
 @dataclass(frozen=True, slots=True)
+class Dismiss:
+    """Dismissing an endpoint's `skipped` events, and the `failed` ones that the user chose to include."""
+
+    skipped: Count
+    failed: Count
+    is_ordered: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Rotate:
     """Rotating an endpoint's secret. `header` is that of its custom format, and `delay` its `rotation_warning`.
 
@@ -216,7 +225,7 @@ class EraseSubject:
 
 
 _Removal = Delete | DeleteSource | DeleteCustomer | DeleteEventType | RevokeKey | EraseEvent | EraseSubject
-Action = Stop | Resume | Edit | Rotate | RotateSource | _Removal
+Action = Stop | Resume | Edit | Rotate | RotateSource | Dismiss | _Removal
 
 
 def at_stake(action: Action) -> list[Stake]:
@@ -232,6 +241,8 @@ def at_stake(action: Action) -> list[Stake]:
             stakes = _rotating(action)
         case RotateSource():
             stakes = _rotating_source(action)
+        case Dismiss():
+            stakes = _dismissing(action)
         case _:
             stakes = _removing(action)
     return list(stakes)
@@ -352,6 +363,14 @@ def _deleting(backlog: Backlog) -> Iterator[Stake]:
     if missing := backlog.missing:
         yield Stake("abandoned", f"{missing.of('missing event')} can never be resent to it.", missing)
     yield Stake("final", "The endpoint will get no more events. You cannot undo this.", is_warning=False)
+
+
+def _dismissing(dismissal: Dismiss) -> Iterator[Stake]:
+    events = dismissal.skipped + dismissal.failed
+    noun = "missing event" if dismissal.failed else "skipped event"
+    yield Stake("dismissed", f"{events.of(noun)} will be discarded. No recovery will send a dismissed event.", events)
+    if dismissal.failed and dismissal.is_ordered:
+        yield Stake("released", "Later events that wait for a dismissed one will then be sent.")
 
 
 def _rotating(rotation: Rotate) -> Iterator[Stake]:

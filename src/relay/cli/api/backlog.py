@@ -11,7 +11,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.domain.endpoints.health import MAX_BACKLOG_COUNT
 from relay.wording.left_behind import describe_missing
-from relay.wording.stakes import Backlog, Delete, Resume, Rules, Stop, as_prompt, at_stake
+from relay.wording.stakes import Backlog, Count, Delete, Dismiss, Resume, Rules, Stop, as_prompt, at_stake
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointHealthListed, EndpointHealthShown, EndpointShown
@@ -67,6 +67,14 @@ def _recovery_step(endpoint: EndpointShown) -> str:
 
 def deletion_prompt(relay: ApiClient, path: str, name: str) -> str:
     return as_prompt(at_stake(Delete(_read_backlog(relay, path))), f"Remove {name}?")
+
+
+def dismissal_prompt(relay: ApiClient, path: str, *, includes_failed: bool) -> str:
+    endpoint: EndpointShown = relay.call("GET", path)
+    health: EndpointHealthShown = relay.call("GET", f"{path}/health")
+    failed = Count.capped(health["dead"] if includes_failed else 0)
+    dismissal = Dismiss(Count.capped(health["skipped"]), failed, is_ordered=endpoint["ordering"] != "none")
+    return as_prompt(at_stake(dismissal), f"Dismiss these events of {endpoint['name']}? You cannot undo this.")
 
 
 def note_effects(relay: ApiClient, path: str, endpoint: EndpointShown, streams: Streams) -> None:

@@ -37,8 +37,10 @@ def test_resumed_endpoint_shows_its_missing_events_and_their_recovery(relay, she
 
 def test_dismissing_counts_the_skipped_events(relay, shell):
     skip_three(relay, shell, "dismisser")
-    assert "3" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser").split()
-    assert "0" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser").split()
+    assert "4" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser", "--failed", typed=b"n\n").split()
+    # The question and the result both have the number.
+    assert run_on_terminal(shell, "endpoints", "dismiss", "dismisser", typed=b"y\n").split().count("3") == 2
+    assert "0" in run_on_terminal(shell, "endpoints", "dismiss", "dismisser", "--yes").split()
     assert shell.run_json("endpoints", "dismiss", "dismisser", "--failed")["dismissed"] == 1
 
 

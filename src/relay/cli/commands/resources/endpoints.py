@@ -20,7 +20,7 @@ from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.groups import Group
 from relay.cli.input.options import example, yes_option
-from relay.cli.input.stdin import confirm_unless, require_terminal_unless
+from relay.cli.input.stdin import confirm_unless, is_interactive, require_terminal_unless
 from relay.cli.input.tenant import Reach
 from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import show_blocked_keys, show_endpoint, state_text
@@ -163,9 +163,18 @@ _add_state_command("resume", "active", "Resume deliveries to a paused or disable
 @api_command(command, "dismiss", "relay endpoints dismiss ledger")
 @endpoint_argument
 @click.option("--failed", is_flag=True, help="Also discard its other missing events.")
-def dismiss(relay: ApiClient, streams: Streams, endpoint: str, failed: bool) -> None:
-    """Discard the events that an endpoint has skipped, so that no recovery sends them."""
+@yes_option
+def dismiss(relay: ApiClient, streams: Streams, endpoint: str, failed: bool, yes: bool) -> None:
+    """Discard the events that an endpoint has skipped, so that no recovery sends them.
+
+    On a terminal, the command asks first.
+    """
     path = endpoint_path(relay, endpoint)
+    if is_interactive() and not yes:
+        from relay.cli.api import backlog  # noqa: PLC0415 - slow to import
+
+        question = backlog.dismissal_prompt(relay, path, includes_failed=failed)
+        confirm_unless(yes, question, "Canceled. Nothing was dismissed.")
     changed: EndpointDismissed = relay.call("POST", f"{path}/dismiss", body={"failed": failed})
     streams.mark_done("the events were dismissed")
     count = count_of(changed["dismissed"], "missing event" if failed else "skipped event")
