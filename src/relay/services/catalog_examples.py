@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from relay.domain.schemas.description import Payload
-from relay.services.context import Context
+from relay.domain.schemas.description import Payload, describe
+from relay.services.context import Context, query
 from relay.store.catalog.event_types import EventType
 from relay.web.problems import ProblemError
 
@@ -28,6 +28,14 @@ async def find_examples(ctx: Context, types: Sequence[EventType]) -> list[Any]:
     """Return each type's example, or None if it has none."""
     payloads = await asyncio.to_thread(lambda: [each.payload() for each in types])
     return [example.value for example in await validate_examples(ctx, payloads)]
+
+
+@query(portal=True)
+async def find_schema_example(ctx: Context, event_type: str, schema: bytes) -> object:
+    """Return the example of one schema version, or None if it has none."""
+    payload = await asyncio.to_thread(describe, event_type, example=None, entry_schemas=None, enforced=schema)
+    (checked,) = await validate_examples(ctx, [payload])
+    return checked.value
 
 
 async def validate_examples(ctx: Context, payloads: Sequence[Payload]) -> list[CheckedExample]:

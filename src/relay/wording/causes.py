@@ -51,6 +51,7 @@ CHAT_UNAVAILABLE = "chat_unavailable"
 CANCELED_BY_SCRIPT = "canceled_by_script"
 DISABLED_BY_RELAY = "disabled_by_relay"
 DISABLED_BY_USER = "disabled_by_user"
+PAUSED_WHILE_DISABLED = "paused_while_disabled"
 
 _CHAT_SCHEMES = ("slack://", "discord://", "telegram://")
 # The prefixes of the errors that come from the network or the receiving server.
@@ -85,8 +86,7 @@ _STATES = {
         customer="This event is larger than we can send. Contact support."),
     "transformation_failed": Cause("Transformation failed", Remedy.RESEND,
         operator="The endpoint's transformation failed.",
-        customer="The endpoint's transformation failed, so nothing was sent. "
-                 "If the script is yours, fix or remove it. Otherwise, contact support."),
+        customer="The endpoint's transformation failed, so nothing was sent."),
     "internal_error": Cause("An error on our side", Remedy.RESEND,
         operator="Relay could not complete an attempt.",
         customer="We stopped trying after repeated errors on our side."),
@@ -110,6 +110,10 @@ _STATES = {
     DISABLED_BY_USER: Cause("Endpoint turned off", Remedy.ENABLE,
         operator="A recovery skips an endpoint that a user has paused or disabled, so resume it first.",
         customer="Someone turned this endpoint off, so it receives nothing until you re-enable it."),
+    PAUSED_WHILE_DISABLED: Cause("Endpoint disabled and paused", Remedy.ENABLE,
+        operator="A user paused the endpoint while it was disabled, so resume it before you recover it.",
+        customer="Someone paused this endpoint while it was disabled. "
+                 "Re-enable it, and then choose Recover to get the events that it missed."),
     DISABLED_BY_RELAY: Cause("Endpoint disabled", Remedy.RECOVER,
         operator="A disabled endpoint receives no events.",
         customer="We disabled this endpoint because it kept failing or asked for no more events."),
@@ -196,7 +200,7 @@ _STATES = {
         customer="This delivery was canceled while it was waiting."),
     CANCELED_BY_SCRIPT: Cause("Canceled by a script", Remedy.RESEND,
         operator="A transformation canceled the delivery.",
-        customer="The endpoint's transformation canceled this delivery. To get the event, change the script first."),
+        customer="The endpoint's transformation canceled this delivery."),
     "delivered": Cause("Delivered", None,
         operator="The endpoint acknowledged the event.",
         customer="Your endpoint accepted this event."),
@@ -279,7 +283,7 @@ _ERRORS = {
                  "webhook may post in it. If the webhook was revoked, add another endpoint with a new one."),
     CHAT_UNAVAILABLE: Cause("Chat service unavailable", Remedy.RESEND,
         operator="Check the platform's status and rate limits, and the network route to it.",
-        customer="The chat service is busy, or we could not reach it. You do not need to change anything."),
+        customer="The chat service is busy, or we could not reach it. Your settings are not the cause."),
 
     # Queues, streams and buckets.
     "throttled": Cause("Rate limited or full", Remedy.RESEND,

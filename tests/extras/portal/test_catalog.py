@@ -2,6 +2,7 @@
 
 import pytest
 
+from relay.domain.schemas.fields import field_table
 from relay.extras.portal.app import create_portal
 from tests.extras.portal.customer import BASE, Customer, customer, new_session
 
@@ -56,3 +57,19 @@ async def test_short_description_cannot_become_a_large_table(harness, organizati
     await harness.send("PUT", "/v1/schemas/a/v1", {"properties": {"a": {"description": description}}})
     page = await (await visitor(harness, organization)).open("GET", f"{BASE}/event-types/a")
     assert page.reply.body.count(b"<td") == 2
+
+
+async def test_older_version_shows_its_own_example(harness, organization):
+    await harness.send("PUT", "/v1/schemas/a/v1", {"properties": {"total": {"examples": ["from_v1"]}}})
+    await harness.send("PUT", "/v1/schemas/a/v2", {"properties": {"total": {"type": "string"}}})
+    await harness.send("PUT", "/v1/event-types/a", {"example": {"total": "from_entry"}})
+    ada = await visitor(harness, organization)
+    for version, expected in (("v1", "from_v1"), ("v2", "from_entry")):
+        (example,) = (await ada.open("GET", f"{BASE}/event-types/a?version={version}")).texts('id="example"')
+        assert expected in example
+
+
+def test_fields_have_a_type_for_listed_values_and_a_mark_if_deprecated():
+    schema = b'{"properties": {"a": {"enum": ["x"], "deprecated": true}, "b": {"const": 1, "deprecated": false}}}'
+    fields = field_table(schema).fields
+    assert [(each.type, each.is_deprecated) for each in fields] == [("string", True), ("integer", False)]

@@ -1,5 +1,7 @@
 """The portal's pages agree with themselves, and lead to the step that gets the missed events."""
 
+import json
+
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
@@ -8,9 +10,11 @@ from relay.extras.portal.app import create_portal
 from relay.extras.portal.pages.deliveries import routes
 from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.gateway.api.harness import attempt_record
-from tests.services.failures.disabling import act
+from tests.services.failures.disabling import act, disable_as_failing
 from tests.services.resending import recoveries, replays
 from tests.services.resending.recoveries import recover, step
+from tests.support.asgi import call
+from tests.support.credentials import bearer
 
 
 async def sign_in(harness, organization):
@@ -102,3 +106,46 @@ async def test_resume_and_recovery_offer_what_passed_while_the_endpoint_was_turn
     while await step(harness):
         pass
     assert await harness.count("deliveries where status = 'pending'") == 1
+
+
+async def test_endpoint_that_was_disabled_and_then_paused_is_not_turned_off(harness, organization):
+    ada = await sign_in(harness, organization)
+    paused, turned_off = [await harness.create(name=name, when_disabled="skip") for name in ("first", "second")]
+    await disable_as_failing(harness, paused)
+    await act(harness, paused, "pause")
+    await act(harness, turned_off, "disable")
+    for endpoint, cause in ((paused, "paused_while_disabled"), (turned_off, "disabled_by_user")):
+        assert (await ada.open("GET", f"{BASE}/endpoints/{endpoint['id']}")).values("data-cause") == [cause]
+
+
+async def test_session_is_warned_of_missing_events_without_a_command(harness, organization):
+    ada = await sign_in(harness, organization)
+    endpoint = await harness.create(when_disabled="skip")
+    await disable_as_failing(harness, endpoint)
+    await harness.post_event()
+    resumed = await call(harness.api, "POST", f"/v1/endpoints/{endpoint['id']}/resume", headers=[bearer(ada.token)])
+    (warning,) = resumed.json()["warnings"]
+    assert "`" not in warning
+
+
+@pytest.mark.parametrize("owner", ["customer", "organization"])
+async def test_only_a_scripts_owner_can_review_it_and_dismiss_its_failures(harness, organization, owner):
+    organization.act_in()
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"portal": {"transformations": True}})
+    ada = await sign_in(harness, organization)
+    script = {"code": "function handler(webhook) { throw new Error('no') }"}
+    body = {"url": "https://example.com/hook", "transformation": script}
+    if owner == "customer":
+        headers = [bearer(ada.token), ("content-type", "application/json")]
+        created = await call(harness.api, "POST", "/v1/endpoints", headers=headers, body=json.dumps(body).encode())
+    else:
+        created = await harness.send("POST", "/v1/endpoints", body)
+    page = f"{BASE}/endpoints/{created.json()['id']}"
+    await harness.post_event()
+    claimed, reason = await harness.claim(), DeadReason.TRANSFORMATION_FAILED
+    failure = attempt_record(claimed, DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=reason)
+    await harness.queue.record([failure])
+
+    assert (await ada.open("GET", f"{BASE}/deliveries/{claimed.id}")).values("data-script-owner") == [owner]
+    shown = await ada.open("GET", page)
+    assert (shown.values("data-missing"), f"{page}/dismiss" in shown.values("href")) == (["1"], owner == "customer")

@@ -38,6 +38,7 @@ class Field:
     type: str
     format: str
     is_required: bool
+    is_deprecated: bool
     description: str  # Markdown.
     values: Sequence[str]
     repeats: str | None
@@ -111,6 +112,7 @@ class _Table:
                 type=_type(own, own_items),
                 format=_shorten(_first_text(own, "format")),
                 is_required=all(name in each.required for each in objects),
+                is_deprecated=any(any(each.all("deprecated", bool)) for each in own),
                 description=_first_text(own, "description"),
                 values=_values(own) or _values(own_items),
                 repeats=enclosing.get(_identity(own) or _identity(own_items)),

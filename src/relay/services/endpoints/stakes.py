@@ -53,6 +53,12 @@ async def is_turned_off(ctx: Context, endpoint_id: UUID) -> bool:
     return endpoint is not None and endpoint.is_turned_off
 
 
+@query(portal=True)
+async def stays_subscribed(ctx: Context, endpoint_id: UUID) -> bool:
+    endpoint = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    return endpoint is not None and endpoint.stays_subscribed
+
+
 async def read_edit(ctx: Context, endpoint: Endpoint, config: EndpointConfig, *, cancels: bool | None) -> Edit:
     """Describe giving the endpoint `config`. Read only the counts that this change needs."""
     store = ctx.deps.store(ExcludedDeliveries)

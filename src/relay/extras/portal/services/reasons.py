@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from relay.domain import ids
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
@@ -10,6 +10,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.services.context import Client
 from relay.services.endpoints.health import EndpointHealthShown
 from relay.services.endpoints.responses import EndpointShown
+from relay.services.endpoints.stakes import stays_subscribed
 from relay.services.receipts.explanations import Explanation
 from relay.services.receipts.failures import CANCELLATIONS, error_detail
 from relay.services.receipts.models import DeliveryDetail, DeliveryShown, ReceiptShown
@@ -17,9 +18,11 @@ from relay.services.receipts.service import explain_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
 from relay.web.problems import ErrorCode, ProblemError
 from relay.wording.causes import (
+    CANCELED_BY_SCRIPT,
     CHAT_GONE,
     DISABLED_BY_RELAY,
     DISABLED_BY_USER,
+    PAUSED_WHILE_DISABLED,
     Remedy,
     cause,
     chat_cause,
@@ -29,11 +32,15 @@ from relay.wording.causes import (
 
 
 class Reason(NamedTuple):
-    """The keys of the causes to show, in order. `quote` has the particulars of an error among them."""
+    """The keys of the causes to show, in order. `quote` has the particulars of an error among them.
+
+    `script_owner` says who can change the endpoint's script, if that is one of the causes.
+    """
 
     codes: list[str]
     remedy: Remedy | None
     quote: str = ""
+    script_owner: Literal["customer", "organization"] | None = None
 
 
 def explain_delivery(
@@ -51,26 +58,43 @@ def explain_delivery(
     return Reason(list(dict.fromkeys(codes)), explanation.remedy)
 
 
-def unless_gone(reason: Reason, endpoint: EndpointShown | None) -> Reason:
+def at_endpoint(reason: Reason, endpoint: EndpointShown | None) -> Reason:
+    """Adapt a reason to the endpoint as it is now. `endpoint` is None if it was deleted."""
+    if endpoint is None:
+        return reason
+    return _unless_gone(_with_script_owner(reason, endpoint), endpoint)
+
+
+def _with_script_owner(reason: Reason, endpoint: EndpointShown) -> Reason:
+    if {DeadReason.TRANSFORMATION_FAILED, CANCELED_BY_SCRIPT}.isdisjoint(reason.codes):
+        return reason
+    if endpoint.transformation and endpoint.transformation.code:  # A customer can read only its own code.
+        return reason._replace(script_owner="customer")
+    has_script = endpoint.transformation is not None or endpoint.transport in CHAT_TRANSPORTS
+    return reason._replace(script_owner="organization") if has_script else reason
+
+
+def _unless_gone(reason: Reason, endpoint: EndpointShown) -> Reason:
     """Replace a reason whose remedy would send to a chat that no longer exists."""
-    if endpoint is None or endpoint.last_error is None or reason.remedy not in (Remedy.RECOVER, Remedy.ENABLE):
+    if endpoint.last_error is None or reason.remedy not in (Remedy.RECOVER, Remedy.ENABLE):
         return reason
     is_gone = endpoint_cause(endpoint.url, endpoint.last_error) == CHAT_GONE
     return Reason([CHAT_GONE], Remedy.ADD) if is_gone else reason
 
 
 async def explain_endpoint(
-    client: Client, endpoint: EndpointShown, health: EndpointHealthShown, *, is_turned_off: bool
+    client: Client, endpoint: EndpointShown, health: EndpointHealthShown, *, needs_resume: bool
 ) -> Reason | None:
     """Return why an endpoint is paused, disabled or failing, or None if it is none of these."""
     if health.state == "paused":
         return Reason([Code.PAUSED], Remedy.RESUME)
-    if health.state == "disabled" and is_turned_off:
-        return Reason([DISABLED_BY_USER], Remedy.ENABLE)
+    if health.state == "disabled" and needs_resume:
+        is_paused = await stays_subscribed(client, ids.parse(ids.ENDPOINT, endpoint.id))
+        return Reason([PAUSED_WHILE_DISABLED if is_paused else DISABLED_BY_USER], Remedy.ENABLE)
     failure = await _latest_failure(client, endpoint, health)
     if health.state == "disabled":
-        return unless_gone(Reason([DISABLED_BY_RELAY, *failure.codes], Remedy.RECOVER, failure.quote), endpoint)
-    return unless_gone(failure, endpoint) if health.health == "failing" else None
+        return at_endpoint(Reason([DISABLED_BY_RELAY, *failure.codes], Remedy.RECOVER, failure.quote), endpoint)
+    return at_endpoint(failure, endpoint) if health.health == "failing" else None
 
 
 async def _latest_failure(client: Client, endpoint: EndpointShown, health: EndpointHealthShown) -> Reason:

@@ -16,6 +16,7 @@ from relay.domain.schemas.fields import FieldTable, field_table
 from relay.extras.portal.requests import Visit, page
 from relay.extras.portal.services.channels import subscribed_channels
 from relay.extras.ui import markdown, payloads
+from relay.services.catalog_examples import find_schema_example
 from relay.services.catalog_export import export_catalog
 from relay.services.event_types import EventTypeShown, get_event_type, list_event_types
 from relay.services.fields import PageQuery
@@ -106,6 +107,9 @@ async def show(visit: Visit) -> Response:
     described = None if event_type.payload_schema is None else msgspec.json.encode(event_type.payload_schema)
     version = visit.query("version") or (None if described else event_type.newest)
     schema = await get_schema(visit.client, event_type.type, version) if version else described
+    example = event_type.example
+    if schema and version not in (None, event_type.newest):  # The type's example describes its newest version.
+        example = await find_schema_example(visit.client, event_type.type, schema)
     table, descriptions = await asyncio.to_thread(_read_fields, schema or b"{}")
     return visit.render(
         "catalog/detail.html",
@@ -113,7 +117,7 @@ async def show(visit: Visit) -> Response:
         channel=shown.chosen,
         channel_tabs=shown.tabs([event_type]),
         description=await asyncio.to_thread(markdown.to_html, event_type.description),
-        example=None if event_type.example is None else payloads.shown(msgspec.json.encode(event_type.example)),
+        example=None if example is None else payloads.shown(msgspec.json.encode(example)),
         version=version,
         schema=schema and payloads.shown(schema),
         table=table,

@@ -18,7 +18,7 @@ from relay.extras.portal.pages.catalog.routes import current_event_types
 from relay.extras.portal.pages.deliveries.signed_body import find_signed_body
 from relay.extras.portal.requests import PAGE_SIZE, Visit, once, page
 from relay.extras.portal.services.outage import is_outage
-from relay.extras.portal.services.reasons import Reason, explain_delivery, unless_gone
+from relay.extras.portal.services.reasons import Reason, at_endpoint, explain_delivery
 from relay.extras.ui import payloads
 from relay.extras.ui.previews import PREVIEW_BYTES, previews
 from relay.services.dead_letters.redrive import redrive_delivery
@@ -131,8 +131,8 @@ async def show_event(visit: Visit) -> Response:
         "deliveries/event.html",
         event=event,
         payload=_view(event, await _payload_start(visit, event)),
-        deliveries=[(each, unless_gone(reason, by_id.get(each.endpoint_id))) for each, reason in deliveries],
-        exclusions=[(each, unless_gone(reason, by_id.get(each.endpoint_id))) for each, reason in excluded],
+        deliveries=[(each, at_endpoint(reason, by_id.get(each.endpoint_id))) for each, reason in deliveries],
+        exclusions=[(each, at_endpoint(reason, by_id.get(each.endpoint_id))) for each, reason in excluded],
         total_excluded=total_excluded,
         urls=_urls(endpoints),
         captions={endpoint.id: endpoint_caption(endpoint) for endpoint in endpoints},
@@ -156,7 +156,7 @@ async def show_delivery(visit: Visit) -> Response:
     return visit.render(
         "deliveries/detail.html",
         delivery=current,
-        reason=unless_gone(explain_delivery(event, current, explanations.get(delivery.id)), endpoint),
+        reason=at_endpoint(explain_delivery(event, current, explanations.get(delivery.id)), endpoint),
         event=event,
         endpoint=endpoint,
         payload=_view(event, start),

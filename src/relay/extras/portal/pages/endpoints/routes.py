@@ -87,7 +87,7 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
     receipts = await list_receipts(visit.client, receipt_query)
     rows = log_rows(receipts.data, endpoint.id)
     health = await get_endpoint_health(visit.client, endpoint_id)
-    is_turned_off = await is_disabled_by_user(visit.client, endpoint_id)
+    needs_resume = await is_disabled_by_user(visit.client, endpoint_id)
     catalog = await all_event_types(visit, endpoint.channels)
     return visit.render(
         "endpoints/detail.html",
@@ -97,12 +97,13 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
         rows=rows,
         previews=await payload_previews(visit, rows),
         health=health,
-        reason=await explain_endpoint(visit.client, endpoint, health, is_turned_off=is_turned_off),
+        reason=await explain_endpoint(visit.client, endpoint, health, needs_resume=needs_resume),
         wait=(await explain_backlogs(visit.client, [endpoint.id])).get(endpoint.id),
         silence=await explain_silence(visit.client, endpoint),
         is_outage=endpoint.health == "failing" and await is_outage(visit.client, [endpoint]),
-        is_turned_off=is_turned_off,
+        needs_resume=needs_resume,
         missing=missing_sentence(health),
+        can_dismiss=bool(health.dead or health.skipped) and await _can_dismiss(visit),
         offers=await load_offers(visit.client, endpoint, was_repaired=notice in _AFTER_REPAIR),
         recoveries=await recent_recoveries(visit.client),
         running=[replay for replay in replays.data if replay.status == "running"],
@@ -123,6 +124,11 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
         timeout=timeout_text(visit.client.deps.limits, DRIVERS[endpoint.transport], endpoint.timeout_seconds),
         retries=retries_text(endpoint, visit.client.deps.limits.retry),
     )
+
+
+async def _can_dismiss(visit: Visit) -> bool:
+    counted = await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT))
+    return bool(counted.skipped or counted.failed)
 
 
 async def _known_channels(visit: Visit) -> list[str] | None:

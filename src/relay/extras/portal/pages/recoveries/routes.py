@@ -30,7 +30,7 @@ async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Re
         endpoint=endpoint,
         health=health,
         missing=missing_sentence(health),
-        is_turned_off=await is_disabled_by_user(visit.client, endpoint_id),
+        needs_resume=await is_disabled_by_user(visit.client, endpoint_id),
         since=visit.form.get("since", ""),
     )
 
