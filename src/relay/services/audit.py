@@ -90,7 +90,7 @@ class AuditQuery(PageQuery):
 
     actor: FilterText | None = Field(
         None,
-        description="Filter by credential, such as `key:ops`, `anonymous` or `local`, or by `details.actor`.",
+        description="Filter by credential, such as `key:ops`, `ops`, `anonymous` or `local`, or by `details.actor`.",
     )
     action: Known[AuditAction] | None = Field(
         None, description="Filter by action.", json_schema_extra={"example": "endpoint.change"}

@@ -504,7 +504,7 @@ async def test_filters_select_matching_entries(harness: Harness) -> None:
     async def actions(query: str) -> list[str]:
         return [each["action"].removeprefix("endpoint.") for each in await entries(harness, query)]
 
-    assert await actions("actor=key:other") == ["resume"]
+    assert await actions("actor=key:other") == await actions("actor=other") == ["resume"]
     assert await actions("action=endpoint.create") == ["create", "create"]
     assert await actions(f"subject={endpoint}") == ["resume", "pause", "create"]
     assert await actions(f"subject={endpoint}&actor=key:ops&action=endpoint.pause") == ["pause"]

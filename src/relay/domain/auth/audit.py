@@ -125,17 +125,18 @@ def source_changes(old: SourceConfig, new: SourceConfig) -> tuple[FieldChange, .
 
 
 def tenant_changes(old: TenantConfig, new: TenantConfig) -> tuple[FieldChange, ...]:
-    return tuple(_changes(old, new))
+    """Return a tenant's changed fields. A customer's email addresses are hidden, since entries outlive its deletion."""
+    return tuple(_changes(old, new, _SENSITIVE_FIELDS if new.parent else _SENSITIVE_FIELDS - {"notification_emails"}))
 
 
 _Config = EndpointConfig | SourceConfig | TenantConfig
 
 
-def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
+def _changes(old: _Config, new: _Config, sensitive: frozenset[str] = _SENSITIVE_FIELDS) -> Iterator[FieldChange]:
     for field in sorted(fields(old), key=lambda each: bool(each.kw_only)):  # The inherited options come last.
         before, after = getattr(old, field.name), getattr(new, field.name)
         if _comparable(before) != _comparable(after) and field.name not in _INTERNAL_FIELDS:
-            hidden = field.name in _SENSITIVE_FIELDS
+            hidden = field.name in sensitive
             yield FieldChange(field.name, hidden) if hidden else FieldChange(field.name, hidden, before, after)
 
 

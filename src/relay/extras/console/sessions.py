@@ -20,8 +20,9 @@ from relay.domain.auth.sso import UserSession
 from relay.extras.console.deps import ConsoleDeps
 from relay.extras.ui.one_time_forms import count_stored_token
 from relay.services.context import Client
+from relay.services.parsing import not_found
 from relay.web.anonymous import mark_authenticated
-from relay.web.auth.caller import ANONYMOUS, NO_KEY_YET, Caller, read_bearer, require_scope
+from relay.web.auth.caller import ANONYMOUS, NO_KEY_YET, WRONG_TENANT, Caller, read_bearer, require_scope
 from relay.web.auth.origin import is_direct, is_same_origin
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
@@ -105,6 +106,8 @@ async def _authenticate(deps: ConsoleDeps, owner: bytes | UserSession | None) ->
 async def select_tenant(deps: ConsoleDeps, caller: Caller, tenant: str) -> Caller:
     """Return the caller acting in a tenant, given as an id or uid. Raise `ProblemError` if it has no access."""
     selected = (await deps.services.authenticator.switch(caller, [tenant]))[tenant]
+    if selected is WRONG_TENANT and Scope.OPERATOR in caller.scopes:  # An operator has access to all that exist.
+        raise not_found("tenant")
     if isinstance(selected, Problem):
         raise ProblemError(selected)
     return selected

@@ -9,6 +9,7 @@ from relay.services.context import Context, command
 from relay.services.endpoints.responses import EndpointCreated
 from relay.services.endpoints.source_links.fan_out import list_handlers
 from relay.services.parsing import invalid_field, parse_body
+from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.replays.models import ReplayNew
 from relay.services.replays.service import create_replay
 from relay.services.sources import forwarding
@@ -34,10 +35,16 @@ async def add_handler(
     missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
     created = await forwarding.create_handler(ctx, source, url, name)
     try:
-        await create_replay(ctx.client, ids.parse(ids.ENDPOINT, created.id), missed)
+        if await _may_have_events(ctx, source.name, since):
+            await create_replay(ctx.client, ids.parse(ids.ENDPOINT, created.id), missed)
         if not handlers:
             await retry_all_rejections(ctx.client, source_id, base_url)
     except ProblemError as error:
         detail = f"The handler was added, but you must resend its earlier events. {error.problem.detail}"
         raise ProblemError(Problem(error.problem.code, detail)) from None
     return created
+
+
+async def _may_have_events(ctx: Context, source: str, since: str) -> bool:
+    page = await list_receipts(ctx.client, parse_body(ReceiptQuery, {"source": source, "since": since, "limit": 1}))
+    return bool(page.data or page.next_cursor)

@@ -186,13 +186,17 @@ select exists (select from tenants t where t.parent <> '' and t.parent = $1 and 
 -- parameters: tenant, kind, after_tenant, limit, search_text
 -- index: tenants_search, tenants_pkey
 -- Search a tenant and its customers, or all tenants if the tenant is null. A search for ASCII text uses the C collation,
--- whose `lower` is much faster.
+-- whose `lower` is much faster. Short hexadecimal text such as "ada" occurs in generated IDs by chance, so it matches
+-- only the start of an ID's part.
 select found.* from (
     select t.id from tenants t
     where t.id > $after_tenant and t.removed_at is null and t.name <> ''
       and ($tenant::text is null or $tenant in (t.parent, t.id))
       and ($kind::text is null or t.kind = $kind)
-      and case when (select octet_length($search_text::text) = length($search_text))
+      and case when (select $search_text::text ~* '^[0-9a-f]{1,5}$')
+               then strpos(lower((t.name || ' ' || coalesce(t.uid, '')) collate "C"), (select lower($search_text)))
+                    + strpos(t.id, (select '_' || lower($search_text)))
+               when (select octet_length($search_text) = length($search_text))
                then strpos(lower((t.name || ' ' || coalesce(t.uid, '') || ' ' || t.id) collate "C"),
                            (select lower($search_text)))
                else strpos(lower(t.name || ' ' || coalesce(t.uid, '')), (select lower($search_text))) end > 0

@@ -55,8 +55,12 @@ class AwsDriver(TransportDriver):
         if config.tls is not None:
             yield "tls", "TLS options apply only to your own server. Set aws.endpoint_url, or omit `tls`."
 
+    @property
+    def ordered_suffix(self) -> str:
+        return ".fifo" if self.name in ("sqs", "sns") else ""
+
     def keeps_order(self, url: str) -> bool:
-        return self.name == "kinesis" or (self.name in ("sqs", "sns") and url.endswith(".fifo"))
+        return self.name == "kinesis" or super().keeps_order(url)
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool

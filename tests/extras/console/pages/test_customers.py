@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from urllib.parse import parse_qs, urlsplit
 
+import pytest
+
 from tests.services.customers.test_customer_signals import fail_all
 from tests.support.organizations import create_organization
 
@@ -103,3 +105,32 @@ async def test_operator_stays_in_the_organization_after_deleting_a_customer(harn
     removed = urlsplit((await browser.post(f"{TENANTS}/{ada}/remove?tenant={ada}", {"confirmed": "yes"})).location)
     assert removed.path == "/console/customers"
     assert parse_qs(removed.query)["tenant"] == [organization.id]
+
+
+async def test_operator_creates_the_first_organization_and_gets_404_for_a_deleted_customer(harness):
+    browser = harness.browser()
+    await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
+    await browser.post(TENANTS, (await browser.get("/console/customers")).form("kind") | {"name": "Shop"})
+    assert len(await harness.relay.sql("select from tenants where kind = 'organization'")) == 1
+
+    ada = (await create_organization(harness.relay, "acct_org", ("ada",))).customers["ada"]
+    await harness.relay.send("DELETE", f"/v1/tenants/{ada}")
+    assert (await browser.get(f"/console/endpoints?tenant={ada}")).status == 404
+
+
+@pytest.mark.parametrize(("text", "is_found"), [("ada", False), ("0ada12", True), ("019", True), ("acct_0", True)])
+async def test_short_hexadecimal_text_matches_only_the_start_of_an_id(harness, text, is_found):
+    await harness.relay.credentials.tenant("acct_0190ada123")
+    await harness.relay.sql("update tenants set name = 'Zoo' where id = 'acct_0190ada123'")
+    browser = harness.browser()
+    await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
+    assert ("Zoo" in (await browser.get(f"{TENANTS}?search={text}")).markup) == is_found
+
+
+async def test_audit_log_has_the_email_addresses_of_an_organization_but_not_of_a_customer(harness):
+    organization = await create_organization(harness.relay, "acct_org", ("ada",))
+    for tenant, recorded in (("acct_org", ["ops@example.com"]), (organization.customers["ada"], None)):
+        await harness.relay.send("PATCH", f"/v1/tenants/{tenant}", {"notification_emails": ["ops@example.com"]})
+        entries = (await harness.relay.get(f"/v1/audit?tenant=*&action=tenant.change&subject={tenant}")).json()
+        changes = {change["field"]: change.get("new") for change in entries["data"][0]["changes"]}
+        assert changes["notification_emails"] == recorded

@@ -169,7 +169,7 @@ async def test_first_handler_gets_past_events_and_a_second_those_since_its_form_
     await post_from_github(harness, admin, setup)
     await add_handler(admin, setup)
     form = (await admin.get(f"{setup}/handler")).form("url")
-    await harness.relay.post_event()
+    await post_from_github(harness, admin, setup)
     await admin.post(setup, form | {"url": f"{URL}/2"})
     for handler, event in zip(await listed(harness, "endpoints"), await listed(harness, "receipts"), strict=True):
         (replay,) = await listed(harness, f"endpoints/{handler['id']}/replays")
@@ -247,3 +247,18 @@ async def test_secret_with_env_syntax_gets_a_warning(admin):
     secret = "WEBHOOK_SECRET=right"
     (warning,) = warn_of_env_syntax(Secret(secret))
     assert warning in (await save_secret(admin, await start(admin), secret)).text
+
+
+async def test_handler_of_a_source_without_events_starts_no_resend(harness, admin):
+    await ready_for_events(admin)
+    assert not await harness.relay.sql("select from audit where action = 'replay.create'")
+
+
+async def test_paused_handler_leaves_its_step_open(harness, admin):
+    setup = await ready_for_events(admin)
+    assert not (await admin.get(setup)).values("aria-current").count("step")
+    (handler,) = (await harness.relay.get("/v1/endpoints")).json()["data"]
+    await harness.relay.send("POST", f"/v1/endpoints/{handler['id']}/pause")
+    page = await admin.get(setup)
+    assert "step" in page.values("aria-current")
+    assert setup.replace("/setup", "/resume") in page.values("href")

@@ -100,6 +100,8 @@ def option_fields(driver: TransportDriver, defaults: settings.Defaults, *, is_ne
             # the exception: it gets the default `max_age_seconds` instead of null.
             value_if_empty = defaults.values[option.name] if is_new or driver.is_pulled else None
             text_if_empty = defaults.text(option, value_if_empty)
+            if defaults.if_ordered and (ordered := defaults.if_ordered[option.name]) != value_if_empty:
+                text_if_empty = f"{driver.ordered_suffix}: {defaults.text(option, ordered)}; others: {text_if_empty}"
             menu = [(value, settings.option_text(option, value)) for value in _choices(option, driver)]
             if menu and is_new:
                 menu.insert(0, ("", f"Default ({text_if_empty})"))

@@ -69,6 +69,8 @@ class Defaults(NamedTuple):
     """The retry policy of an endpoint whose `retry` is null."""
     timeout: str
     """A description of the timeout of an endpoint whose `timeout_seconds` is null."""
+    if_ordered: Mapping[str, Any] | None = None
+    """The options for a URL with the driver's `ordered_suffix`, as long as the URL is unknown."""
 
     def text(self, option: Option, value: object) -> str:
         """Like `option_text`, but describe a null timeout as the one that applies instead."""
@@ -153,7 +155,8 @@ def is_handler(driver: TransportDriver, source: SourceShown | None) -> bool:
 
 async def load_defaults(client: Client, driver: TransportDriver, url: str, source: SourceShown | None) -> Defaults:
     limits = client.deps.limits
-    values = default_values(client.deps, driver, await get_endpoint_defaults(client), url)
+    inherited = await get_endpoint_defaults(client)
+    values = default_values(client.deps, driver, inherited, url)
     if is_handler(driver, source):
         # Handlers have their own defaults. The server's retry settings fill the gaps in their policy.
         values |= await get_handler_defaults(client)
@@ -161,7 +164,9 @@ async def load_defaults(client: Client, driver: TransportDriver, url: str, sourc
         if "preset" not in retry:
             retry = limits.retry.numbers() | retry
         return Defaults(values, retry, timeout=duration(values["timeout_seconds"]))
-    return Defaults(values, limits.retry.numbers(), timeout_text(limits, driver))
+    depends_on_url = driver.ordered_suffix and not url
+    if_ordered = default_values(client.deps, driver, inherited, driver.ordered_suffix) if depends_on_url else None
+    return Defaults(values, limits.retry.numbers(), timeout_text(limits, driver), if_ordered)
 
 
 def vendor_rules_text(endpoint: Mapping[str, Any]) -> str:
