@@ -181,6 +181,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "has_had_credential",
         "predates_required_keys",
         "is_active_key",
+        "list_operator_keys",
         "is_shared",
         "bump_schemas",
     }
