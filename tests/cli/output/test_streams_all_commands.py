@@ -160,6 +160,7 @@ TENANT = {
     "created_at": AT,
 }
 EVENT_TYPE = {
+    "channels": {},
     "type": "invoice.paid",
     "description": UNUSUAL_TEXT,
     "example": {"note": UNUSUAL_TEXT},
@@ -402,7 +403,7 @@ READ_ONLY = {
         "admin export-attempts",
         "admin tenants show",
     ),
-    "event-types export",
+    *("event-types export", "event-types diff"),
     *("event-types list", "event-types show", "admin replays list", "admin replays show", "sources show"),
 }
 SERVICES = {"forward", "listen", "mcp", "up", "gateway", "dispatcher", "admin testkit"}
