@@ -58,6 +58,18 @@ async def test_recovery_sends_exactly_what_the_outage_cost(harness):
     await assert_consistent_through(harness.database)
 
 
+@pytest.mark.parametrize(("dry_run", "steps"), [(True, 1), (False, 2)])
+async def test_endpoint_with_few_events_takes_few_steps(harness, dry_run, steps):
+    await outage(harness)
+    path = await start(harness, dry_run=dry_run)
+
+    for _ in range(steps):
+        await step(harness)
+
+    assert await harness.count("recovery_tasks") == 0
+    assert (await finish(harness, path))["count"] == 2
+
+
 async def test_future_since_is_rejected(harness):
     reply = await harness.send("POST", PATH, {"since": "2999-01-01"})
     assert (reply.status, reply.json()["errors"][0]["pointer"]) == (422, "/since")
