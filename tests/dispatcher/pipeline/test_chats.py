@@ -62,8 +62,8 @@ async def test_event_becomes_message_and_closes_receipt(
     (attempt,) = await harness.receipts.attempts(await harness.delivery(receipt))
     assert attempt.status_code == 200
     assert attempt.display_url in (
-        receiver.url("/bot***/sendMessage"),
-        receiver.url("/api/v10/webhooks/4711/***?wait=true"),
+        "https://api.telegram.org/bot***/sendMessage",
+        "https://discord.com/api/v10/webhooks/4711/***?wait=true",
     )
 
 
