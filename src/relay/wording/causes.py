@@ -171,9 +171,9 @@ _STATES = {
         customer="This event is scheduled for later."),
 
     # Nothing is outstanding.
-    "event_canceled": Cause("Canceled by the sender", None,
-        operator="The sender canceled this event, so nobody can resend it.",
-        customer="The sender canceled this event, and will not send it again. If you received it, do not rely on it."),
+    "event_canceled": Cause("Event canceled", None,
+        operator="A user canceled this event, so nobody can resend it.",
+        customer="We canceled this event, and will not send it again. If you received it, do not rely on it."),
     "erased": Cause("Payload erased", None,
         operator="The payload was erased.",
         customer="The event's content was deleted, so it can no longer be sent."),

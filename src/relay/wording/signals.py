@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, TypedDict
 
 from relay.domain.plurals import inflect
 from relay.domain.telemetry.customers import NO_RESPONSE
-from relay.wording.durations import format_duration
+from relay.wording.durations import exact_duration, format_duration
 
 if TYPE_CHECKING:
     from relay.api_responses import CommitShown, InflowShown, MarksShown, NormalShown
@@ -41,10 +41,12 @@ def is_commit_inconclusive(commit: CommitShown) -> bool:
     return commit["verdict"] in {"warn", "page"} and commit["events"] < MIN_COMMITS
 
 
-def describe_customers(active: int, failing: int, common_error: str | None) -> str:
+def describe_customers(active: int, failing: int, window_seconds: int, common_error: str | None) -> str:
+    """Describe the failures that began in a window. A list of failing customers also has those from before it."""
     subject = f"{failing:,} of {active:,} recently active {inflect(active, 'customer')}"
     cause = f" (most common error: {common_error})" if common_error else ""
-    return f"{subject} {inflect(failing, 'is', 'are')} failing{cause}"
+    window = exact_duration(window_seconds).removeprefix("1 ")
+    return f"{subject} began failing in the last {window}{cause}"
 
 
 def suggest_remedy(shared_symptom: str | None) -> str:

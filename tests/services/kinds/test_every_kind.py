@@ -47,8 +47,11 @@ SVIX, PORTAL = "/api/v1/app/{app}", "/portal/{organization}"
 ENDPOINT, SVIX_ENDPOINT, MESSAGE = "/v1/endpoints/{id}", SVIX + "/endpoint/{endpoint}", SVIX + "/msg/{msg}"
 
 
-def by_state(prefix):
-    return {prefix + state: {kind for kind in ALL if STATES[kind] == state} for state in STATES.values()}
+BADGES = STATES | {"erased": "erased"}
+
+
+def by_state(prefix, states=STATES):
+    return {prefix + state: {kind for kind in ALL if states[kind] == state} for state in states.values()}
 
 
 # The kinds that appear in a response.
@@ -78,13 +81,13 @@ LISTS = {
     SVIX + "/attempt/endpoint/{endpoint}?status=2": REFUSED,
     "/console/events": ALL,
     "/console/events?state=failed": FAILED,
-    **by_state("/console/events?delivery_state="),
+    **by_state("/console/events?delivery_state=", BADGES),
     "/console/dead-letters?consumer=shop": DEAD,
     "/console/customers/dead-letters": DEAD,
     "/console/export?format=csv": ATTEMPTED,
     f"{PORTAL}/deliveries": ALL,
     f"{PORTAL}/deliveries?status=failed": FAILED,
-    **by_state(f"{PORTAL}/deliveries?status="),
+    **by_state(f"{PORTAL}/deliveries?status=", BADGES),
     f"{PORTAL}/export?format=csv": ATTEMPTED,
 }
 

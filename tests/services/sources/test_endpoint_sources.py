@@ -104,6 +104,8 @@ async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(
     assert {row["consumer"]: row["reasons"] for row in inflow}[name] == {"source_changed": 1}
     assert await harness.count("deliveries where dead_reason = 'endpoint_removed'") == 1
     assert await replay(harness, endpoint, "failed") == 0
+    ((cause,),) = await harness.sql("select delivery_failure(id) ->> 'error' from deliveries where status = 'dead'")
+    assert cause == "source_changed"  # Notices read this.
     await change(harness, endpoint, source=None)
     assert await replay(harness, endpoint, "failed") == 1
     await assert_consistent_through(harness.database)

@@ -89,4 +89,4 @@ def _finding(scope: str, activity: CustomerActivity) -> Finding:
 
 
 def _describe(activity: CustomerActivity) -> str:
-    return describe_customers(activity.active, activity.failing, activity.common_error)
+    return describe_customers(activity.active, activity.failing, activity.window_seconds, activity.common_error)

@@ -164,7 +164,9 @@ def _problems(signals: _Signals) -> Iterator[RenderableType]:
 
 def _customers(customers: CustomersShown) -> RenderableType:
     verdict = customers["verdict"]
-    summary = wording.describe_customers(customers["active"], customers["failing"], customers["common_error"])
+    summary = wording.describe_customers(
+        customers["active"], customers["failing"], customers["window_seconds"], customers["common_error"]
+    )
     return escaped_text(f"{wording.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 

@@ -27,7 +27,7 @@ from relay.extras.mcp.responses import (
 )
 from relay.services.fields import parse_timestamp
 from relay.wording.repairs import repairs
-from relay.wording.stages import outstanding_first, state_of
+from relay.wording.stages import event_status, has_status, outstanding_first, state_of
 
 if TYPE_CHECKING:
     from relay.api_responses import (
@@ -103,7 +103,7 @@ def _explain_no_match(since: str, until: str) -> str:
 
 def _search_result(reader: Reader, receipt: ReceiptShown) -> Json:
     reader.enter(receipt["tenant"])
-    event = _event(reader, receipt)
+    event = _event(reader, receipt if has_status(receipt) else reader.receipt(receipt["receipt_id"]))
     if match := receipt.get("match"):
         event["match"] = {"field": match["field"], "whole": match["whole"]}
         if reader.redactor.payloads and match["field"] == "payload":
@@ -132,6 +132,7 @@ def _event(reader: Reader, receipt: ReceiptShown | ReceiptDetail) -> Json:
     return {
         "receipt_id": receipt["receipt_id"],
         "received_at": receipt["received_at"],
+        "status": event_status(receipt).value,
         "outcome": receipt["outcome"],
         "reason": receipt["reason"],
         "erased_at": receipt.get("erased_at"),

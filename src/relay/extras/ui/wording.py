@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import NamedTuple
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints.status import EndpointStatus, classify_endpoint
+from relay.domain.events.status import ShownStatus
 from relay.domain.plurals import inflect
 from relay.services.deps import EndpointLimits
 from relay.services.endpoints.responses import EndpointShown
@@ -35,11 +35,6 @@ endpoint_caption, endpoint_label = endpoints.endpoint_caption, endpoints.endpoin
 cause, has_failed = causes.cause, failures.has_failed
 is_generated_name = endpoints.is_generated_name
 exact_duration, readable_reason = durations.exact_duration, durations.readable_reason
-
-ERASED = Status("Erased", "wait")
-"""The status of an event whose payload was erased before it reached every endpoint."""
-
-"""The status of an event that an endpoint missed while it was disabled."""
 
 GENERIC_PROVIDERS = {
     "standard": "It sends a webhook-signature or svix-signature header",
@@ -94,31 +89,39 @@ def endpoint_status(endpoint: EndpointShown) -> Status:
     return ENDPOINT_STATUSES[classify_endpoint(endpoint.state, endpoint.failing_since)]
 
 
-STATES = {
-    DeliveryState.SCHEDULED: Status("Scheduled", "wait"),
-    DeliveryState.PENDING: Status("Pending", "wait"),
-    DeliveryState.RETRYING: Status("Failed, will retry", "warn"),
-    DeliveryState.DELIVERED: Status("Delivered", "good"),
-    DeliveryState.DEAD: Status("Failed", "bad"),
-    DeliveryState.DISCARDED: Status("Discarded", "wait"),
-    DeliveryState.CANCELED: Status("Canceled", "wait"),
-    DeliveryState.REPLACED: Status("Replaced", "wait"),
+STATUSES = {
+    ShownStatus.SCHEDULED: Status("Scheduled", "wait"),
+    ShownStatus.PENDING: Status("Pending", "wait"),
+    ShownStatus.RETRYING: Status("Failed, will retry", "warn"),
+    ShownStatus.DELIVERED: Status("Delivered", "good"),
+    ShownStatus.DEAD: Status("Failed", "bad"),
+    ShownStatus.DISCARDED: Status("Discarded", "wait"),
+    ShownStatus.CANCELED: Status("Canceled", "wait"),
+    ShownStatus.REPLACED: Status("Replaced", "wait"),
+    ShownStatus.ERASED: Status("Erased", "wait"),
+    ShownStatus.EXPIRED: Status("Expired", "bad"),
+    ShownStatus.PARTLY_CANCELED: Status("Partly canceled", "wait"),
+    ShownStatus.NO_SUBSCRIBERS: Status("No subscribers", "wait"),
 }
 
-PARTLY_CANCELED = Status("Partly canceled", "wait")
-
-STATE_CHOICES = [
-    (state.value, "Failed, not retried" if state is DeliveryState.DEAD else status.label)
-    for state, status in STATES.items()
-]
-"""The (value, label) options of a filter by state.
+EVENT_CHOICES = {
+    shown.value: "Failed, not retried" if shown is ShownStatus.DEAD else badge.label
+    for shown, badge in STATUSES.items()
+}
+"""The labels of a filter by status, by value.
 
 `dead` has a longer label here, because the filter's plain "Failed" option selects both `retrying` and `dead`.
 """
 
+DELIVERY_CHOICES = {
+    value: text
+    for value, text in EVENT_CHOICES.items()
+    if value not in (ShownStatus.PARTLY_CANCELED, ShownStatus.NO_SUBSCRIBERS)
+}
+
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
-    return ERASED if delivery.reason == DeadReason.ERASED else STATES[delivery.state]
+    return STATUSES[delivery.shown_status]
 
 
 def delivery_badge(delivery: DeliveryShown) -> Status:

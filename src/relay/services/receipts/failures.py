@@ -14,8 +14,9 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.events.receipt import Boundary
+from relay.domain.events.status import ShownStatus
 from relay.domain.transformations.runs import RunResult, find_run
-from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown, ReceiptDetail
 from relay.store.history.evidence import DeliveryEvidence
 from relay.store.history.receipts import DeliveryView
 from relay.wording import causes
@@ -107,6 +108,8 @@ def listed_cause(delivery: DeliveryShown) -> str | None:
         return CANCELLATIONS[delivery.canceled_by]
     if delivery.state is DeliveryState.DELIVERED:
         return None
+    if delivery.shown_status is ShownStatus.CANCELED:  # Canceling its event discarded the dead letter.
+        return Code.EVENT_CANCELED
     if delivery.reason in (DeadReason.ERASED, *REPLACE_LAST_ERROR):
         return delivery.reason
     if delivery.boundary is Boundary.B4:  # The endpoint returned a 2xx, but has not acknowledged the event.
@@ -116,6 +119,25 @@ def listed_cause(delivery: DeliveryShown) -> str | None:
     error = _stored_failure(delivery.last_error) if has_failed(delivery) else None
     limit = None if delivery.waiting_for in (Code.RETRY, Code.SCHEDULED) else delivery.waiting_for
     return error or delivery.reason or limit
+
+
+def resend_obstacle(receipt: ReceiptDetail, delivery: DeliveryShown | None = None) -> str | None:
+    """Return the cause for which nobody can resend an event, or one of its deliveries, or None if there is none."""
+    if receipt.canceled_at:
+        return Code.EVENT_CANCELED
+    if not receipt.can_be_sent:
+        return Code.ERASED
+    return Code.ENDPOINT_REMOVED if delivery and delivery.endpoint_state == "removed" else None
+
+
+def failed_attempt_cause(error_class: str | None, status_code: int | None, reason: str | None) -> str:
+    """Return why an attempt failed, from its record alone."""
+    if error_class:
+        return error_class
+    if status_code:
+        return status_cause(status_code)
+    # Either a script failed, or a pull consumer nacked the delivery.
+    return DeadReason.TRANSFORMATION_FAILED if (reason or "").startswith("not sent") else _REJECTED
 
 
 def attempt_cause(attempt: AttemptShown) -> str | None:

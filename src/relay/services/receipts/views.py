@@ -184,6 +184,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
         "state": view.state,
         "status": view.status.value,
+        "shown_status": view.shown_status,
         "canceled": view.canceled_by is not None,
         "canceled_by": view.canceled_by,
         "replaced_by": ids.write(ids.RECEIPT, newer_receipt) if newer_receipt else None,

@@ -13,6 +13,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryState
 from relay.domain.events.routing import ALL
+from relay.domain.events.status import ShownStatus
 from relay.store.db.calls import Queryable, on
 
 _TO_LIKE = str.maketrans({ALL: "_%", "_": r"\_", "%": r"\%", "\\": r"\\"})
@@ -28,7 +29,8 @@ class ReceiptFilter:
     """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
 
     `failed` and `progress` select among the receipts that `open` selects, so `open` must be set with them. The
-    exception is the progress `not_sent`. `subject` is a subject's digest.
+    exception is the progress `not_sent`. `subject` is a subject's digest. `event_status` and `delivery_status` select
+    by the status that pages show.
     """
 
     open: bool | None = None
@@ -42,6 +44,8 @@ class ReceiptFilter:
     subject: bytes | None = None
     source: str | None = None
     delivery_state: DeliveryState | None = None
+    event_status: ShownStatus | None = None
+    delivery_status: ShownStatus | None = None
 
     @property
     def is_only_time(self) -> bool:

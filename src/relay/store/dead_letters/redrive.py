@@ -78,7 +78,7 @@ class RedriveResult:
 
 def _check_sendable(event: asyncpg.Record) -> None:
     if event["canceled_at"]:
-        raise NotRedrivable("the sender canceled the event")
+        raise NotRedrivable("the event was canceled")
     if event["erased"]:
         raise NotRedrivable("the event's payload has expired or was erased")
     if event["is_sealed"]:

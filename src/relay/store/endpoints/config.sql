@@ -125,7 +125,7 @@ order by e.id desc limit $limit;
 -- name: list_failing_endpoints
 -- parameters: organization or null for all, before_id, limit, state, search_text, tenants text[] or null, source
 -- index: endpoint_state_unhealthy or endpoint_state_pkey, endpoints_page or endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey
--- Return a page of the endpoints that have failed since their last success, newest endpoint first.
+-- Return a page of the endpoints whose health is `failing`, newest endpoint first.
 -- Sort the IDs of the failing endpoints, and read endpoints only until the page is full. Given tenants, examine only
 -- their endpoints, so that another organization's outage does not slow the page.
 select e.*
@@ -134,11 +134,16 @@ from (
     where $tenants::text[] is null and least(s0.first_failed_at, s0.failing_since) > '-infinity'
       and s0.endpoint_id < $before_id
     union all
+    -- The two indexes together cover `unhealthy_since`.
+    select s2.endpoint_id from endpoint_state s2
+    where $tenants::text[] is null and s2.breaker <> 'closed' and s2.endpoint_id < $before_id
+      and (least(s2.first_failed_at, s2.failing_since) is null and unhealthy_since(s2) is not null) is true
+    union all
     select own.id from unnest($tenants::text[]) as given (tenant)
     cross join lateral (
         select e1.id from endpoints e1 cross join lateral state_of(e1.id) s1
         where e1.tenant = given.tenant and e1.id < $before_id and e1.removed_at is null
-          and least(s1.first_failed_at, s1.failing_since) is not null
+          and unhealthy_since(s1) is not null
         offset 0
     ) own
     order by endpoint_id desc offset 0

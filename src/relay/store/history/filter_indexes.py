@@ -93,7 +93,8 @@ class IndexedScan:
     def _arguments(self, index: _Index, before: UUID) -> dict[str, Any]:
         """Return the arguments that only this index's statement takes."""
         if index is _Index.STATE:
-            only_failed = self.filters.failed or self.filters.delivery_state in FAILED_STATES
+            wanted = (self.filters.delivery_state, self.filters.event_status, self.filters.delivery_status)
+            only_failed = self.filters.failed or any(state in FAILED_STATES for state in wanted)
             return {"last_delivery": ids.last_delivery_before(before), "only_failed": only_failed}
         if index is _Index.TYPE:
             return {}

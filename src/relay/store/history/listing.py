@@ -10,8 +10,9 @@ its `floor` and its matches. The floor is the ID at which it ended, or None if n
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 from uuid import UUID
 
@@ -36,6 +37,7 @@ from relay.store.history.receipts import (
     withhold_deliveries,
     withhold_receipts,
 )
+from relay.store.history.statuses import events_with_delivery, events_with_status
 from relay.store.journal.withholding import find_withheld
 
 NEWEST = UUID(int=(1 << 128) - 1)
@@ -145,7 +147,7 @@ async def receipt_scan(
         tenants = tenants_scan.tenants
         endpoints = None if filters.consumer is None else tenants_scan.endpoints
     if filters.subject is not None:
-        scan = _without_withheld(subject_scan(tenant, tenants_scan), connection)
+        scan = _keeping(subject_scan(tenant, tenants_scan), partial(_not_withheld, connection))
     else:
         scan = IndexedScan(connection, tenant, filters, first, scan, tenants_scan.matching)
     if filters.source is not None:
@@ -156,6 +158,10 @@ async def receipt_scan(
         scan = _narrowed(scan, connection, "in_states_among", endpoints, [filters.delivery_state])
     if filters.progress is not None:
         scan = _narrowed(scan, connection, "progress_among", filters.progress)
+    if filters.event_status is not None:
+        scan = _keeping(scan, partial(events_with_status, connection, tenants, status=filters.event_status))
+    if filters.delivery_status is not None:
+        scan = _keeping(scan, partial(events_with_delivery, connection, endpoints, status=filters.delivery_status))
     return scan, tenants
 
 
@@ -203,13 +209,19 @@ def _narrowed(scan: WindowScan[UUID], connection: Connection, statement: str, *a
     return read
 
 
-def _without_withheld(scan: WindowScan[UUID], connection: Connection) -> WindowScan[UUID]:
+def _keeping(scan: WindowScan[UUID], select: Callable[[Sequence[UUID]], Awaitable[set[UUID]]]) -> WindowScan[UUID]:
+    """Narrow a scan to the receipts that `select` returns for its candidates."""
+
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         floor, candidates = await scan(before, window, 2 * window)  # Ask for every candidate, as `_narrowed` does.
-        withheld = await find_withheld(connection, candidates)
-        return floor, [receipt for receipt in candidates if receipt not in withheld]
+        selected = await select(candidates)
+        return floor, [receipt for receipt in candidates if receipt in selected]
 
     return read
+
+
+async def _not_withheld(connection: Connection, receipts: Sequence[UUID]) -> set[UUID]:
+    return set(receipts).difference(await find_withheld(connection, receipts))
 
 
 async def load_receipts(

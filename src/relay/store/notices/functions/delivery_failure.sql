@@ -8,6 +8,6 @@ create or replace function delivery_failure(p_delivery uuid) returns jsonb langu
                 select coalesce(a.error_class, 'http_' || a.status_code) from delivery_attempts a
                 where a.delivery_id = d.id and a.at >= d.generation_started_at
                   and (a.error_class is not null or a.status_code is not null)
-                order by a.at desc limit 1), d.dead_reason::text))
+                order by a.at desc limit 1), shown_reason(d.dead_reason::text, d.endpoint_id)))
         from deliveries d where d.id = p_delivery);
 end $$;

@@ -11,6 +11,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.config import WhenDisabled
+from relay.domain.endpoints.status import EndpointStatus, classify_endpoint
 from relay.domain.plurals import count_of
 from relay.domain.vendors.providers import PROVIDERS
 from relay.extras.console.pages.events.routes import receipt_url
@@ -18,7 +19,7 @@ from relay.extras.console.pages.events.rows import EventRow
 from relay.extras.ui import wording
 from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
 from relay.services.endpoints.responses import EndpointShown
-from relay.services.receipts.failures import status_cause
+from relay.services.receipts.failures import failed_attempt_cause
 from relay.services.receipts.models import EndpointDelivery
 from relay.services.sources.models import SourceShown
 from relay.transports.registry import DRIVERS
@@ -85,7 +86,8 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
 
     A re-drive is suggested only if the endpoint is not failing, because its dead letters would fail again.
     """
-    if endpoint.state != "active":
+    status = classify_endpoint(endpoint.state, endpoint.failing_since)
+    if status.is_stopped:
         return "resume"
     # Suggest lifting a limit (`closed_by`) only if the next attempt is waiting for its end (`opens_at`). Otherwise,
     # lifting it would send nothing.
@@ -94,26 +96,17 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
         return "recover"
     if is_held_up and health.closed_by == "retry_after":
         return "resume"
-    return "redrive" if health.dead and not health.skipped and endpoint.health != "failing" else "test"
+    return "redrive" if health.dead and not health.skipped and status is not EndpointStatus.FAILING else "test"
 
 
 def failure_rows(groups: Sequence[FailuresShown]) -> list[FailureRow]:
     """Return one row for each error code, the most frequent first. Each row links to its latest failure."""
     rows: dict[str, FailureRow] = {}
     for group in sorted(groups, key=lambda failures: failures.last_at):
-        code = _error_code(group)
+        code = failed_attempt_cause(group.error_class, group.status_code, group.reason)
         earlier_count = rows[code].count if code in rows else 0
         rows[code] = FailureRow(code, earlier_count + group.count, group.last_at, receipt_url(group.receipt_id))
     return sorted(rows.values(), key=lambda failure_row: -failure_row.count)
-
-
-def _error_code(group: FailuresShown) -> str:
-    if group.error_class:
-        return group.error_class
-    if group.status_code:
-        return status_cause(group.status_code)
-    # Either a script failed, or a pull consumer nacked the delivery.
-    return "transformation_failed" if (group.reason or "").startswith("not sent") else "rejected"
 
 
 def receipt_key(delivery: EndpointDelivery) -> UUID:

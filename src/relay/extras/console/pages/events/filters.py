@@ -80,8 +80,9 @@ def _url_with(listing: ListRequest, parameters: Mapping[str, str]) -> str:
 
 
 def _status_menu(listing: ListRequest) -> FilterMenu:
-    """Build one menu for two query parameters: the event's state and a delivery's. Setting either clears the other."""
-    labels = {"state": _STATES, "delivery_state": dict(wording.STATE_CHOICES)}  # By parameter, and then by value.
+    """Build one menu for two parameters: a group of statuses, or a single one. Setting either clears the other."""
+    statuses = wording.DELIVERY_CHOICES if listing.fields["consumer"] else wording.EVENT_CHOICES
+    labels = {"state": _STATES, "delivery_state": statuses}  # By parameter, and then by value.
     both_cleared = dict.fromkeys(labels, "")
     choices = []
     for name, states in labels.items():

@@ -11,7 +11,7 @@ from relay.extras.console.requests import SCOPE, PageVisit
 from relay.services.fields import FilterText
 from relay.services.parsing import bad_filter
 from relay.services.receipts.models import ReceiptPage
-from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.receipts.service import StatusQuery, list_receipts
 from relay.services.search import find_customer
 from relay.store.history.listing import MAX_DELIVERIES
 from relay.web.problems import ProblemError
@@ -29,8 +29,11 @@ FIELDS = (*FILTERS, SCOPE, LIVE)
 
 PAGE_SIZE = 50
 
+_QUERY_NAMES = {"q": "search", "delivery_state": "status"}
+"""The filters that have another name in `EventQuery`."""
 
-class EventQuery(ReceiptQuery):
+
+class EventQuery(StatusQuery):
     """The API's filter for receipts, and the console's additions."""
 
     customer: FilterText | None = None
@@ -83,8 +86,8 @@ async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
 
 
 async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> EventQuery:
-    """Convert the form to the API's filter, whose `search` is the form's `q`."""
-    fields = {"search" if name == "q" else name: listing.fields[name] for name in FILTERS}
+    """Convert the form to the service's filter."""
+    fields = {_QUERY_NAMES.get(name, name): listing.fields[name] for name in FILTERS}
     # Rows need their deliveries only to show the status at the selected endpoint.
     deliveries = MAX_DELIVERIES if fields["consumer"] else 0
     query = replace(listing, fields=fields).params(EventQuery, limit=limit, deliveries=deliveries)
@@ -96,5 +99,6 @@ async def event_query(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
 
 def field_errors(rejection: ProblemError) -> dict[str, str]:
     """Return the API's error messages by form field."""
-    errors = filter_errors(rejection, ("search", *FILTERS))
-    return {"q" if name == "search" else name: text for name, text in errors.items()}
+    form_names = {_QUERY_NAMES.get(name, name): name for name in FILTERS}
+    errors = filter_errors(rejection, tuple(form_names))
+    return {form_names.get(name, name): text for name, text in errors.items()}

@@ -42,7 +42,7 @@ from relay.wording.causes import DISABLED_BY_USER, cause
 from relay.wording.customers import uid_or
 from relay.wording.disk import REMEDY, TITLES, format_days_left, format_space
 from relay.wording.limits import DISABLED, PAUSED
-from relay.wording.signals import describe_customers, format_count, format_seconds
+from relay.wording.signals import format_count, format_seconds
 
 ENDPOINTS = "/console/endpoints"
 
@@ -305,8 +305,6 @@ def _table_alerts(signals: SignalsShown, rows: Sequence[Row], *, has_vendor_lett
             advice += f" {cause(DISABLED_BY_USER).operator}"
         if has_vendor_letters:
             advice += f" {_VENDORS_DO_NOT_RESEND}"
-        if (customers := signals.customers) and customers.failing:
-            advice = f"{describe_customers(customers.active, customers.failing, None)}. {advice}"
         grouped = _grouped(signals).values()
         at_least = "At least " if signals.problems_incomplete else ""
         title = f"{at_least}{_count(len(grouped), 'endpoint')} {inflect(len(grouped), 'needs', 'need')} attention"

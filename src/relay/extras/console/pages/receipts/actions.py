@@ -47,6 +47,7 @@ from relay.services.dead_letters.redrive import (
 )
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.parsing import parse_body, parse_delivery_id, parse_filter
+from relay.services.receipts.failures import resend_obstacle
 from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptDetail, ReceiptShown, ReceiptToRedrive
 from relay.services.receipts.service import acknowledge, get_receipt
 from relay.store.dead_letters.idempotency import RequestKey
@@ -95,16 +96,16 @@ def _has_no_endpoint(delivery: DeliveryShown) -> bool:
     return has_no_endpoint(as_json(delivery))
 
 
-def redrive_plan(receipt: ReceiptShown, consumer: str | None, endpoints: Endpoints) -> ActionPreview:
+def redrive_plan(receipt: ReceiptDetail, consumer: str | None, endpoints: Endpoints) -> ActionPreview:
     affected: list[DeliveryEffect] = []
     unaffected: list[DeliveryEffect] = []
     for delivery in receipt.deliveries:
-        if consumer in (None, delivery.consumer) and can_redrive(delivery):
+        if consumer in (None, delivery.consumer) and can_redrive(receipt, delivery):
             endpoint = endpoints.get(delivery.endpoint_id)
             effect = DeliveryEffect(delivery, _redrive_effect(delivery, endpoint))
             (unaffected if _skips(endpoint) else affected).append(effect)
         else:
-            unaffected.append(DeliveryEffect(delivery, _redrive_skip_reason(delivery, consumer)))
+            unaffected.append(DeliveryEffect(delivery, _redrive_skip_reason(receipt, delivery, consumer)))
     return _truncated_preview(affected, unaffected)
 
 
@@ -143,13 +144,13 @@ def _redrive_effect(delivery: DeliveryShown, endpoint: EndpointShown | None) -> 
     return f"discarded earlier; {when}" if delivery.discarded_at else when
 
 
-def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
+def _redrive_skip_reason(receipt: ReceiptDetail, delivery: DeliveryShown, consumer: str | None) -> str:
     if consumer not in (None, delivery.consumer):
         return "not selected"
     if delivery.status == "delivered":
         return _describe_finished(delivery)
-    if _has_no_endpoint(delivery):
-        return "endpoint removed"
+    if obstacle := resend_obstacle(receipt, delivery):
+        return wording.cause(obstacle).clause
     if delivery.status == "in_flight":
         return "attempt in progress"
     return "first attempt already scheduled"
@@ -158,7 +159,8 @@ def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
 async def confirm_redrive(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.SUPPORT)
     receipt, consumer = await _load_selection(visit)
-    plan = redrive_plan(receipt, consumer, await _load_targets(visit, receipt, consumer, can_redrive))
+    endpoints = await _load_targets(visit, receipt, consumer, partial(can_redrive, receipt))
+    plan = redrive_plan(receipt, consumer, endpoints)
     return await _confirm(visit, receipt, consumer, "redrive", plan)
 
 
@@ -173,6 +175,9 @@ async def _load_targets(
 async def redrive(visit: PageVisit) -> Response:
     receipt_id = visit.path_id(ids.RECEIPT)
     target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
+    receipt = await _receipt(visit)
+    if resend_obstacle(receipt):  # The form is stale. The event's own page says what has changed.
+        return visit.redirect_with_flash(event_url(receipt.receipt_id), "nothing_redriven")
     result = (await redrive_receipt(visit.client, receipt_id, target, _idempotency_key(visit, target))).result
     return visit.redirect_with_flash(
         _return_url(visit, result.receipt_id), "redriven" if result.redriven else "nothing_redriven"
@@ -187,9 +192,10 @@ def resend_plan(receipt: ReceiptDetail, consumer: str | None, endpoints: Endpoin
         endpoint = endpoints.get(delivery.endpoint_id)
         if consumer not in (None, delivery.consumer):
             unaffected.append(DeliveryEffect(delivery, "not selected"))
+        elif obstacle := resend_obstacle(receipt, delivery):
+            unaffected.append(DeliveryEffect(delivery, wording.cause(obstacle).clause))
         elif not can_resend(receipt, delivery):
-            reason = "endpoint removed or payload erased" if delivery.status == "delivered" else "not delivered yet"
-            unaffected.append(DeliveryEffect(delivery, reason))
+            unaffected.append(DeliveryEffect(delivery, "not delivered yet"))
         elif consumer is None and is_withdrawn(as_json(delivery)):
             # A user canceled it or a newer event replaced it, so it is sent only if it is selected.
             reason = f"{_describe_finished(delivery)}; select it on the event's page to send it"
@@ -358,13 +364,14 @@ def _chosen_delivery(visit: PageVisit) -> tuple[UUID, RequestKey]:
 
 
 async def _confirm(
-    visit: PageVisit, receipt: ReceiptShown, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
+    visit: PageVisit, receipt: ReceiptDetail, consumer: str | None, action: str, plan: ActionPreview, until: str = ""
 ) -> Response:
     """Render an action's confirmation page. `until` is the cutoff time of a discard."""
     listed = [effect.delivery for effect in (*plan.affected, *plan.unaffected)]
     endpoints = await load_endpoints(visit.client, listed)
     # An unrouted event matched no endpoint. It has no deliveries, but is itself a dead letter.
-    applies_to_unrouted = action == "redrive" or (action == "discard" and receipt.state == "open")
+    obstacle = resend_obstacle(receipt) if action in ("redrive", "resend") else None
+    applies_to_unrouted = (action == "redrive" and not obstacle) or (action == "discard" and receipt.state == "open")
     return visit.page(
         "receipts/confirm.html",
         title=_TITLES[action],
@@ -376,6 +383,7 @@ async def _confirm(
         consumer=consumer or "",
         label=lambda delivery: endpoint_label(delivery, endpoints),
         plan=plan,
+        obstacle=obstacle,
         until=until,
         is_unrouted=not receipt.deliveries and applies_to_unrouted,
     )

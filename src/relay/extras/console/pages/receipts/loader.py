@@ -26,7 +26,7 @@ from relay.services.receipts.explanations import Explanation
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload_starts
 from relay.web.problems import ErrorCode, ProblemError, reject
-from relay.wording.stages import MAX_TIMELINES, is_failed, is_outstanding
+from relay.wording.stages import MAX_TIMELINES, is_dead, is_failed, is_outstanding
 
 FIELDS = ("consumer", "delivery", "attempt", "show", "start")
 """The query parameters of a `Selection`."""
@@ -36,7 +36,7 @@ ROWS = 50
 
 DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "failed": lambda delivery: is_failed(as_json(delivery)),
-    "dead": lambda delivery: delivery.status == "dead",
+    "dead": lambda delivery: is_dead(as_json(delivery)),
     "missing": lambda delivery: is_outstanding(as_json(delivery)),
     "acked": lambda delivery: delivery.state == "delivered",
 }

@@ -19,7 +19,6 @@ from relay.extras.console.pages.receipts.verdict import (
     Verdict,
     actions,
     current_error,
-    delivery_status,
     verdict,
 )
 from relay.extras.console.requests import PageVisit
@@ -278,7 +277,7 @@ def _rows(snapshot: ReceiptSnapshot, event_verdict: Verdict, now: datetime) -> t
         error = current_error(snapshot, delivery)
         if error == event_verdict.error:
             error = None
-        rows.append(DeliveryRow(delivery, snapshot.label(delivery), delivery_status(snapshot, delivery), error, lane))
+        rows.append(DeliveryRow(delivery, snapshot.label(delivery), wording.delivery_status(delivery), error, lane))
     return scale, rows
 
 

@@ -28,7 +28,7 @@ from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
 from relay.services.receipts.excluded import explain_exclusions, find_nearest_misses
 from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.services.receipts.service import (
-    ReceiptQuery,
+    StatusQuery,
     explain_receipt,
     get_delivery,
     get_payload_starts,
@@ -38,6 +38,7 @@ from relay.services.signals.charts import read_attempt_counts
 from relay.wording.endpoints import endpoint_caption
 
 _FILTERS = ("type", "search", "since", "until")
+_NOT_SENT = "not_sent"
 _MAX_ENDPOINTS = 100
 _MAX_ATTEMPTS = 50
 
@@ -48,8 +49,8 @@ class Row(NamedTuple):
     event: ReceiptShown
     delivery: DeliveryShown | None
 
-    def has_state(self, states: Collection[str]) -> bool:
-        return self.delivery is not None and self.delivery.state in states
+    def has_status(self, statuses: Collection[str]) -> bool:
+        return (self.delivery.shown_status if self.delivery else _NOT_SENT) in statuses
 
 
 def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> list[Row]:
@@ -87,11 +88,12 @@ async def show_list(visit: Visit) -> Response:
         params["consumer"] = (await get_endpoint(visit.client, endpoint_uuid)).value.name
     # A page can end before it is full. `resume` is the cursor for the rest of that page.
     params["cursor"] = visit.query("resume") or params["cursor"]
-    if status == "failed":
-        params["state"] = status
-    else:
-        params["delivery_state"] = status
-    events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
+    # An event that was not sent has no endpoint, so it matches nothing if one is selected.
+    if status == _NOT_SENT and endpoint_id is not None:
+        del params["consumer"]
+    params["state" if status in ("failed", _NOT_SENT) else "status"] = status
+    query = parse_filter(StatusQuery, {**params, "by_delivery": True, "limit": PAGE_SIZE})
+    events = await list_receipts(visit.client, query)
     rows = log_rows(events.data, endpoint_id)
 
     search = params["search"]
@@ -102,8 +104,8 @@ async def show_list(visit: Visit) -> Response:
 
     if status:  # The query selected events, whose other deliveries may be in other states.
         states = FAILED_STATES if status == "failed" else (status,)
-        rows = [row for row in rows if row.has_state(states)]
-    has_failures = any(row.has_state(FAILED_STATES) for row in rows)
+        rows = [row for row in rows if row.has_status(states)]
+    has_failures = any(row.has_status(FAILED_STATES) for row in rows)
     return visit.render(
         "deliveries/list.html",
         rows=rows,

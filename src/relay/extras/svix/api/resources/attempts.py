@@ -159,7 +159,7 @@ async def resend(request: Request) -> HttpResponse:
         if failure.problem.code is not ErrorCode.NOT_REDRIVABLE:
             raise
         if (await get_receipt(client, message.id)).canceled_at:
-            raise error(409, "The message cannot be resent, because its sender canceled it.", "conflict") from None
+            raise error(409, "The message cannot be resent, because it was canceled.", "conflict") from None
         raise error(400, "The message cannot be resent, because its payload was erased.", "missing_payload") from None
     return respond({}, 202)
 
