@@ -10,4 +10,4 @@ def share(part: int, whole: int) -> str:
 
 def skipping_note(endpoints: int) -> str:
     subject = count_of(endpoints, "endpoint was", "endpoints were")
-    return f"{subject} disabled. Events are not counted while an endpoint is turned off."
+    return f"{subject} disabled. An event that passed a turned-off endpoint counts only once you resend it."

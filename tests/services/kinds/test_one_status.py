@@ -7,12 +7,17 @@ import httpx
 import pytest
 
 from relay.cli.commands.resources.events import _state as listed_state
+from relay.cli.output.endpoints import state_text
+from relay.domain.endpoints.status import EndpointStatus
 from relay.domain.events.status import ShownStatus
 from relay.extras.mcp import events as assistant
 from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.redaction import OutputRedactor
-from relay.extras.ui.wording import DELIVERY_CHOICES, EVENT_CHOICES, STATUSES
+from relay.extras.ui.wording import DELIVERY_CHOICES, ENDPOINT_STATUSES, EVENT_CHOICES, STATUSES
+from relay.store.stats.activity import read_customer_activity
+from relay.store.stats.customers import CustomerHealthReader
 from tests.extras.console.harness import Page
+from tests.services.customers.test_customer_signals import make_large
 from tests.services.kinds.kinds import STATES
 from tests.services.kinds.test_every_kind import PORTAL, SVIX_ENDPOINT, Customer
 from tests.services.signals.doctor import _client as api_client
@@ -204,3 +209,36 @@ async def test_failing_lists_include_an_endpoint_with_only_an_open_breaker(site)
     await site.harness.sql("update endpoint_state set breaker = 'open', opened_at = now()")
     assert site.handler.id in (await page(site, "/console/endpoints?state=failing")).markup
     assert not (await page(site, "/console/customers/failing")).is_empty
+
+
+@pytest.mark.parametrize("is_large", [False, True])
+@pytest.mark.parametrize(
+    ("action", "status", "failing_customers"),
+    [(None, "failing", 1), ("pause", "paused", 0), ("disable", "disabled", 0), ("gone", "disabled", 1)],
+)
+async def test_every_view_shows_the_same_endpoint_status(
+    site, organization, is_large, action, status, failing_customers
+):
+    await add(site, "dead")
+    if is_large:
+        await make_large(site.harness, organization)
+    if action == "gone":
+        await add(site, "pending")
+        await gone(site.harness)
+    elif action:
+        await site.admin("POST /v1/endpoints/{id}/" + action)
+    label = ENDPOINT_STATUSES[EndpointStatus(status)].label
+    for route in ("/console/endpoints", "/console/endpoints/{id}", PORTAL, PORTAL + "/endpoints/{id}"):
+        assert f">{label}<" in (await page(site, route)).markup, route
+    assert state_text(await site.admin("GET /v1/endpoints/{id}")).plain == status
+    for tab in ("failing", "paused", "disabled"):
+        assert (site.handler.id in (await page(site, f"/console/endpoints?state={tab}")).markup) is (tab == status)
+
+    reader = CustomerHealthReader(site.harness.database)
+    listed = await reader.failing(organization.id, before=None, limit=10)
+    async with site.harness.database.connection() as connection:
+        counted = await read_customer_activity(connection, organization.id)
+    assert len(listed) == counted.failing == failing_customers
+    (customer,) = await reader.get_many([organization.customers["ada"]])
+    counts = {"failing": customer.failing, "paused": customer.paused, "disabled": customer.disabled}
+    assert counts == dict.fromkeys(counts, 0) | {status: 1}

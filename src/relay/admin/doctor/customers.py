@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from relay.admin.doctor.findings import MAX_LISTED, Finding, Findings, failure, ok, warning
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.telemetry.customers import CustomerActivity
+from relay.domain.telemetry.customers import WINDOW_SECONDS, CustomerActivity
 from relay.wording.causes import cause
 from relay.wording.problems import describe_widespread_failure
 from relay.wording.signals import describe_customers
@@ -64,7 +64,7 @@ def _organization_findings(organizations: Mapping[str, CustomerActivity]) -> Fin
     active = sum(activity.active for activity in organizations.values())
     affected = [name for name, activity in organizations.items() if activity.failing]
     if not affected:
-        return (ok(CHECK, describe_customers(active, 0, None)),) if active else ()
+        return (ok(CHECK, describe_customers(active, 0, max(WINDOW_SECONDS), None)),) if active else ()
     affected.sort(key=lambda name: (organizations[name].is_widespread, organizations[name].failing), reverse=True)
     findings = []
     if len(affected) > 1:

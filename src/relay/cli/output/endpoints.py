@@ -22,6 +22,7 @@ from relay.domain.auth.references import DEFAULT_TENANT
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, OPTIONS, TRANSIENT_FAILURES
 from relay.domain.endpoints.options import format_value
+from relay.domain.endpoints.status import classify_endpoint
 from relay.wording.commands import Name
 from relay.wording.durations import format_duration, readable_reason
 
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from relay.api_responses import BlockedKeyShown, EndpointCreated, EndpointShown
 
 
-_STATE_STYLES = {"active": "green", "paused": "yellow", "disabled": "red"}
+_STATE_STYLES = {"active": "green", "failing": "red", "paused": "yellow", "disabled": "red"}
 # `show_changes` ignores these fields, and prints only "changed" for the `_LONG_FIELDS`.
 _NOT_SETTINGS = {
     "updated_at",
@@ -86,12 +87,10 @@ _LAST_FIELDS = ("created_at", "updated_at", "secret")
 
 
 def state_text(endpoint: EndpointShown) -> Text:
-    """Return an endpoint's colored state. The API calls an endpoint `active` even while it is failing."""
-    if endpoint.get("closed_by") == "breaker":
-        return escaped_text("circuit breaker open", "red")
-    if endpoint["state"] == "active" and endpoint.get("health") == "failing":
-        return escaped_text("failing", "red")
-    return escaped_text(endpoint["state"], _STATE_STYLES.get(endpoint["state"], ""))
+    """Return an endpoint's colored status. The API calls an endpoint `active` even while it is failing."""
+    status = classify_endpoint(endpoint["state"], endpoint.get("failing_since"))
+    note = " (breaker open)" if endpoint.get("closed_by") == "breaker" else ""
+    return escaped_text(f"{status}{note}", _STATE_STYLES[status])
 
 
 def show_endpoint(endpoint: EndpointShown, streams: Streams, backlog: Mapping[str, object] | None = None) -> None:

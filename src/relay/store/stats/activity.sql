@@ -22,7 +22,7 @@ cross join lateral (
           and t.parent <> ''
           and t.removed_at is null
     ), their_endpoints as (
-        select e.id, e.tenant, e.status, e.status_cause from endpoints e
+        select e.id, e.tenant, is_stopped_by_user(e) from endpoints e
         where e.removed_at is null
           and e.tenant = any (array(select c.id from current_customers c))
         order by e.tenant offset 0
@@ -36,8 +36,7 @@ cross join lateral (
                             $2::integer[]) as windows_passed
     ) activity
     where activity.windows_passed < cardinality($2::integer[])
-      -- Endpoints that a user has stopped do not count.
-      and (e.status = 'active' or e.status_cause in ('failing', 'gone'))
+      and not e.is_stopped_by_user
     -- A customer is represented by the endpoint that began to fail last, or else by the one that responded last.
     order by e.tenant, is_failing desc, activity.windows_passed
 ) customer

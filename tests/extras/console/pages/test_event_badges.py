@@ -6,7 +6,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryState, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.extras.ui.wording import STATES
+from relay.extras.ui.wording import STATUSES
 from tests.services.failures.disabling import act
 from tests.services.receipts.diagnosis import Case
 from tests.services.resending.recoveries import outage
@@ -70,11 +70,11 @@ async def test_event_with_two_endpoints(harness, browser, states):
 async def test_skipped_event_has_failed_until_it_is_sent(harness, browser, unrouted):
     await harness.relay.sql("update tenants set unrouted = $1", unrouted)
     endpoint, (_, skipped) = await outage(harness.relay, 1, "gone")
-    assert await shared_badge(browser, skipped) == STATES[DeliveryState.DEAD].label
+    assert await shared_badge(browser, skipped) == STATUSES[DeliveryState.DEAD].label
     await act(harness.relay, endpoint, "resume")
     await replay(harness.relay, endpoint, mode="missing")
     await succeed(harness.relay)
-    assert await shared_badge(browser, skipped) == STATES[DeliveryState.DELIVERED].label
+    assert await shared_badge(browser, skipped) == STATUSES[DeliveryState.DELIVERED].label
 
 
 async def test_endpoint_page_gives_the_time_before_disabling_in_days(harness, browser):

@@ -6,6 +6,11 @@ create or replace function is_disabled_by_relay(e endpoints) returns boolean lan
     select e.status = 'disabled' and e.status_cause in ('failing', 'gone')
 $$;
 
+-- Return whether a user paused or disabled an endpoint. Its failures do not make its customer a failing one.
+create or replace function is_stopped_by_user(e endpoints) returns boolean language sql immutable as $$
+    select e.status <> 'active' and is_disabled_by_relay(e) is not true
+$$;
+
 -- Return whether an endpoint is disabled for a cause that does not turn it off.
 create or replace function stays_subscribed(e endpoints) returns boolean language sql immutable as $$
     select e.status = 'disabled' and e.status_cause in ('failing', 'gone', 'paused')
