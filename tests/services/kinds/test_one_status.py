@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+from datetime import datetime
 
 import httpx
 import pytest
@@ -169,6 +170,9 @@ async def test_request_that_succeeds_after_the_cancellation_has_arrived(site):
     site.select(await add(site, "canceled_then_arrived"))
     receipt = await site.admin("GET /v1/receipts/{id}")
     assert [entry["what"] for entry in receipt["timeline"] if entry["delivery_id"]] == ["acked"]
+    await site.harness.sql("update delivery_attempts set total_ms = 3600000")
+    acked_at = (await site.admin("GET /v1/deliveries/{id}"))["acked_at"]
+    assert datetime.fromisoformat(acked_at) > datetime.fromisoformat(receipt["canceled_at"])
     assert "by no endpoint" not in (await page(site, "/console/receipts/{id}")).text
     stats = await site.admin(f"GET {SVIX_ENDPOINT}/stats")
     assert (stats["success"], stats["canceled"]) == (1, 0)

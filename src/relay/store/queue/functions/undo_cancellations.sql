@@ -10,6 +10,16 @@ create or replace function succeeded_in_flight(d deliveries) returns boolean lan
                    offset 0);
 end $$;
 
+-- Return `acked_at`, or the end of the request that succeeded in flight. There, `acked_at` is the cancellation's time.
+create or replace function acknowledged_at(d deliveries) returns timestamptz language plpgsql stable as $$ begin
+    if not succeeded_in_flight(d) then
+        return d.acked_at;
+    end if;
+    return (select a.at + coalesce(a.total_ms, 0) * interval '1 millisecond' from delivery_attempts a
+            where a.delivery_id = d.id and a.lease_token = d.acked_token and a.outcome_class = 'success'
+            limit 1);
+end $$;
+
 -- Remove the marks of locked, canceled events, and put back the dead letters that the cancellation discarded.
 --
 -- Return the deliveries that it stopped, which the caller restarts. Nothing comes back for an event that is erased or
@@ -39,7 +49,7 @@ begin
               and (select e.removed_at is null from endpoints e where e.id = d.endpoint_id));
 
         -- Naming `status` runs keep_order.
-        update deliveries d set canceled_at = null, status = 'delivered'
+        update deliveries d set canceled_at = null, status = 'delivered', acked_at = acknowledged_at(d)
         where d.id = any (ended) and succeeded_in_flight(d);
         if found then
             update receipts r set outcome = outcome_after_acks(r, r.acked, r.discarded) where r.id = event.id;
