@@ -89,9 +89,18 @@ def test_polling_continues_unless_key_is_rejected(status: int, again: bool) -> N
     assert (second.values is not None) is again
 
 
+CUSTOMERS = {
+    "active": 35,
+    "failing": 35,
+    "window_seconds": 600,
+    "common_error": None,
+    "verdict": "page",
+    "new_dead_letters": {},
+}
+
+
 def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
-    customers = {"active": 35, "failing": 35, "common_error": None, "verdict": "page", "new_dead_letters": {}}
-    own = EXAMPLE | {"customers": customers}
+    own = EXAMPLE | {"customers": CUSTOMERS}
     totals = own | {
         "depth": EXAMPLE["depth"] | {"pending": 458, "dead": 38},
         "open_breaker_count": 32,
@@ -108,14 +117,13 @@ def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
 
 
 def test_totals_are_shown_if_the_customers_became_unmeasured_between_the_two_requests():
-    customers = {"active": 35, "failing": 35, "common_error": None, "verdict": "page", "new_dead_letters": {}}
     totals = EXAMPLE | {
         "customers": None,
         "customers_unmeasured": True,
         "depth": EXAMPLE["depth"] | {"pending": 458, "dead": 38},
         "open_breaker_count": 32,
     }
-    assert numbers(lines(EXAMPLE | {"customers": customers}, totals)[1]) == [458, 38, 32]
+    assert numbers(lines(EXAMPLE | {"customers": CUSTOMERS}, totals)[1]) == [458, 38, 32]
 
 
 @pytest.mark.parametrize(("seconds", "verdict", "notes"), [(1140, "warn", 1), (1140, "page", 0), (600, "warn", 0)])

@@ -192,8 +192,9 @@ async def test_restricted_customer_sees_its_own_source(harness, customer, incide
 
 async def test_customer_keeps_its_cause_of_failure_while_disabled(harness, browser, incident):
     assert (await harness.relay.send("POST", f"/v1/endpoints/{incident.endpoint}/disable")).status == 200
-    for path in ("/console/customers", "/console/customers/failing", "/console/settings/tenants"):
+    for path in ("/console/customers", "/console/settings/tenants"):
         assert (await browser.get(path)).values("data-cause") == ["http_503"]
+    assert (await browser.get("/console/customers/failing")).is_empty  # A user disabled the endpoint.
 
 
 async def test_customers_transformations_are_turned_on_and_off(harness, browser, incident):

@@ -13,6 +13,7 @@ from starlette.responses import Response
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.lifecycle import DeliveryState
+from relay.domain.events.status import ShownStatus
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import Status, source_status
 from relay.extras.console.feeds import END, ServerSentEvent
@@ -83,7 +84,7 @@ async def load_result(visit: PageVisit, endpoint_id: str, source: SourceShown | 
     if delivery and source and delivery_row(delivery, None).received_at < source.created_at:
         delivery = None  # It came from a deleted source of the same name.
     if delivery and delivery.state is DeliveryState.DISCARDED:  # A test that fails is discarded at once.
-        delivery = delivery.model_copy(update={"state": DeliveryState.DEAD})
+        delivery = delivery.model_copy(update={"state": DeliveryState.DEAD, "shown_status": ShownStatus.DEAD})
     return Result(
         endpoint_id=endpoint_id,
         event_type=delivery.type if delivery else None,
