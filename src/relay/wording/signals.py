@@ -43,7 +43,7 @@ def is_commit_inconclusive(commit: CommitShown) -> bool:
 
 def describe_customers(active: int, failing: int, window_seconds: int, common_error: str | None) -> str:
     """Describe the failures that began in a window. A list of failing customers also has those from before it."""
-    subject = f"{failing:,} of {active:,} recently active {inflect(active, 'customer')}"
+    subject = f"{failing:,} of {active:,} active {inflect(active, 'customer')}"
     cause = f" (most common error: {common_error})" if common_error else ""
     window = exact_duration(window_seconds).removeprefix("1 ")
     return f"{subject} began failing in the last {window}{cause}"
