@@ -26,7 +26,7 @@ from scripts.sample_shop import populate_shop, running_services
 from tests.docs.tree import ROOT
 from tests.extras.console.browser.conftest import sign_in
 from tests.extras.console.browser.pages import key_for, patterns, urls
-from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
+from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, next_page, running_browser
 from tests.support.installation import eventually, free_port
 from tests.support.showcase import (
     WAIT_SECONDS,
@@ -163,7 +163,7 @@ async def take(scene: Showcase, browser: Browser, wanted: list[Screenshot], vari
                 signed_in_with = key
             await page.goto(shot.path)
             if shot.button:
-                async with page.expect_navigation():
+                async with next_page(page):
                     await page.get_by_role("button", name=shot.button).click()
             if await page.locator(".live-part").count():
                 await page.wait_for_timeout(LIVE_SECONDS * 1000)

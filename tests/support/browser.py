@@ -222,6 +222,15 @@ _TOO_WIDE = """() => {
 }"""
 
 
+@asynccontextmanager
+async def next_page(page: Page) -> AsyncIterator[None]:
+    """Wait after the block for the response to a console's form, which may replace the page without a navigation."""
+    await page.locator("main").evaluate("(main) => { main.dataset.left = ''; }")
+    yield
+    await page.locator("main:not([data-left])").wait_for()
+    await page.wait_for_load_state()
+
+
 async def assert_fits_viewport(page: Page) -> None:
     """Raise `AssertionError`, listing the overflowing elements, if the page scrolls horizontally."""
     found = await page.evaluate(_TOO_WIDE)

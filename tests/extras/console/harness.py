@@ -28,6 +28,7 @@ from relay.store.replication.quorum import fetch_replication_status
 from relay.web.middleware import mount
 from tests.gateway.api.harness import Harness
 from tests.support.asgi import Reply, call
+from tests.support.questions import answer_to
 from tests.support.runtime import real_runtime
 
 HOST = "127.0.0.1:8080"
@@ -161,6 +162,11 @@ class Browser:
         """Submit a form, by default with the browser's current CSRF token."""
         body = urlencode({"csrf": self.csrf if csrf is None else csrf, **(fields or {})}).encode()
         return self._remember(await call(self.app, "POST", path, headers=[*self._request_headers(), FORM], body=body))
+
+    async def save(self, path: str, fields: Mapping[str, str]) -> Page:
+        """Submit a form, and answer its question if it has one."""
+        page = await self.post(path, fields)
+        return await self.post(path, {**fields, **answer_to(page)}) if answer_to(page) else page
 
     async def sign_in(self, key: str) -> Page:
         """Open the sign-in form and submit it with the key."""

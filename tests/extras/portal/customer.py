@@ -11,6 +11,7 @@ from tests.extras.console.harness import FORM, Page
 from tests.gateway.api.harness import attempt_record
 from tests.support.asgi import call
 from tests.support.credentials import bearer
+from tests.support.questions import answer_to
 
 BASE = "/portal/acct_org"
 HOSTILE = "\"'><x-evil onload=alert(1)>\u202egpj.exe"
@@ -34,6 +35,11 @@ class Customer:
     async def open(self, method, path, **fields):
         body = urlencode(fields).encode()
         return Page(await call(self.app, method, self.path(path), headers=[bearer(self.token), FORM], body=body))
+
+    async def save(self, path, **fields):
+        """Post a form, and answer its question if it has one."""
+        page = await self.open("POST", path, **fields)
+        return await self.open("POST", path, **fields | answer_to(page)) if answer_to(page) else page
 
 
 async def new_session(organization, uid="ada", **fields):

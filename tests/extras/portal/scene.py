@@ -9,6 +9,7 @@ from tests.extras.console.harness import FORM, Page, text_of, values_of
 from tests.support.asgi import Reply
 from tests.support.credentials import bearer
 from tests.support.installation import NO_CA_CONTEXT, eventually
+from tests.support.questions import answer_to
 from tests.support.showcase import ORDER, WAIT_SECONDS
 
 ONCE = {"max_attempts": 1}
@@ -90,7 +91,9 @@ class Scene:
         if remedy == "open_earlier":
             self.follow(self.open(target).markup)
         elif remedy == "edit":
-            self.open(target, self.open(target).form("url") | edits | {"anyway": "1"})
+            form = self.open(target).form("url") | edits
+            if answer := answer_to(self.open(target, form)):
+                self.open(target, form | answer)
         else:
             url = urlsplit(target)
             self.open(url.path, dict(parse_qsl(url.query)))

@@ -487,7 +487,7 @@ async def test_retry_after_a_lost_response_adds_one_endpoint(relay, browser, rec
             await expect(page.locator("#page[aria-busy]")).to_have_count(0)
         assert screen is not PHONE or (await add.bounding_box())["height"] >= 44
         await add.click()  # The user can still finish, but first learns that the URL is in use.
-        await expect(page.get_by_role("button", name="Save anyway")).to_be_visible()
+        await expect(page.locator("[data-stake=repeated_url]")).to_be_visible()
         await expect(page.locator("#url")).to_have_value(receiver.url())
     assert len(portal.customer.call("GET", "/v1/endpoints")["data"]) == 1
 

@@ -12,12 +12,11 @@ from tests.services.preview.support import LARGE
 
 EDIT, NEW = f"{BASE}/endpoints/{{id}}/edit", f"{BASE}/endpoints/new"
 FACT = 'data-fact="channels"'
-STILL_SEND = {"stakes_seen": "excluded", "excluded": "send"}  # The choice for undelivered events.
 
 
 async def submit(ada, path, form=None, **fields):
     form = form or (await ada.open("GET", path)).form("channels")
-    return await ada.open("GET", (await ada.open("POST", path, **form | STILL_SEND | fields)).location)
+    return await ada.open("GET", (await ada.save(path, **form | fields)).location)
 
 
 async def test_customer_is_warned_about_a_typo_and_about_no_channels(harness, organization):
@@ -47,7 +46,7 @@ async def test_forms_keep_a_pin_that_is_newer_than_they_are(harness, organizatio
         (EDIT, stale[EDIT], {}, ["v1"]),
         (NEW, stale[NEW], {}, ["v2"]),
         (NEW, None, {}, ["v2"]),
-        (NEW, None, {"channels": "v1", "anyway": "1"}, ["v1"]),
+        (NEW, None, {"channels": "v1"}, ["v1"]),
         (NEW, None, {"channels": ""}, []),
     ):
         assert (await submit(ada, path, form, url=next(urls), **fields)).texts(FACT) == shown
@@ -59,10 +58,10 @@ async def test_customer_is_warned_before_saving_channels_that_its_filter_exclude
     await harness.send("PATCH", path, {"channels": [OLD], "filter": LARGE, "event_types": ["*"]})
     await publish_both_versions(harness)
     form = (await ada.open("GET", EDIT)).form("channels") | {"channels": NEW_CHANNEL}
-    (warning,) = (await ada.open("POST", EDIT, **form)).texts('id="unreached"')
+    (warning,) = (await ada.open("POST", EDIT, **form)).texts('data-stake="unreached"')
     assert "invoice.paid" in warning
     assert (await harness.get(path)).json()["channels"] == [OLD]
-    assert (await submit(ada, EDIT, form, anyway="1")).texts(FACT) == [NEW_CHANNEL]
+    assert (await submit(ada, EDIT, form)).texts(FACT) == [NEW_CHANNEL]
 
 
 async def test_pinned_endpoints_test_form_says_that_the_example_may_differ(harness, organization):

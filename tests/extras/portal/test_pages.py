@@ -161,7 +161,7 @@ async def test_forms_warn_about_a_filter_with_an_unreadable_time(organization):
     ada = await customer(organization, "ada")
     form = {"url": "https://ada.example.com/", "filter": '{"time": {"$gte": "12/31/2025"}}'}
     assert (await ada.open("POST", f"{BASE}/endpoints/{{id}}/edit", **form, preview="1")).texts("data-warning")
-    added = await ada.open("POST", f"{BASE}/endpoints/new", **form, anyway="1")
+    added = await ada.save(f"{BASE}/endpoints/new", **form)
     assert (await ada.open("GET", added.location)).texts("data-warning")
 
 
@@ -184,8 +184,7 @@ async def test_customer_manages_an_endpoint(harness, organization):
         "filter": '{"type": "b"}',
     }
     assert (await ada.open("POST", f"{page}/edit", **form, preview="1")).texts('role="status"')
-    answers = {"anyway": "1", "stakes_seen": "excluded", "excluded": "send"}
-    assert (await ada.open("POST", f"{page}/edit", **form, **answers)).status == 303
+    assert (await ada.save(f"{page}/edit", **form)).status == 303
     shown = (await harness.get(api)).json()
     # The URL was not changed, so the endpoint keeps the operator's allowances.
     assert (shown["event_types"], shown["filter"], shown["public_only"]) == (["a.*", "b"], {"type": "b"}, False)
@@ -484,6 +483,6 @@ async def test_silent_endpoint_explains_an_event_of_its_own_types(harness, organ
 
 async def test_saved_endpoint_points_out_an_unknown_type(organization):
     ada = await customer(organization, "ada")
-    form = {"url": "https://ada.example.com/", "event_types": "invoice.payed a.*", "anyway": "1"}
-    page = await ada.open("GET", (await ada.open("POST", f"{BASE}/endpoints/new", **form)).location)
+    form = {"url": "https://ada.example.com/", "event_types": "invoice.payed a.*"}
+    page = await ada.open("GET", (await ada.save(f"{BASE}/endpoints/new", **form)).location)
     assert page.values("data-unlisted") == ["invoice.payed"]

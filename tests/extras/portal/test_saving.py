@@ -5,11 +5,11 @@ import pytest
 from relay.extras.portal.app import create_portal
 from tests.extras.portal.customer import BASE, Customer, customer, new_session
 from tests.services.endpoints.queue_endpoints import QUEUE, offer
+from tests.support.questions import answer_to
 
 EDIT, NEW = f"{BASE}/endpoints/{{id}}/edit", f"{BASE}/endpoints/new"
 SHALLOW, NESTED = '{"data": {"currency": "EUR"}}', '{"data": {"data": {"currency": "EUR"}}}'
 URL = "https://example.com/new"
-STILL_SEND = {"stakes_seen": "excluded", "excluded": "send"}  # The choice for undelivered events.
 
 
 @pytest.fixture
@@ -27,11 +27,14 @@ def path_of(ada):
 
 
 async def submit(ada, path, **fields):
-    return await ada.open("POST", path, **(await ada.open("GET", path)).form("channels") | STILL_SEND | fields)
+    """Post the form. If its only question is about the undelivered events, still send them."""
+    form = (await ada.open("GET", path)).form("channels") | fields
+    page = await ada.open("POST", path, **form)
+    return await ada.open("POST", path, **form | answer_to(page)) if page.values("data-stake") == ["excluded"] else page
 
 
 def asks(page):
-    return "anyway" in page.values("name")
+    return not {"unreached", "repeated_url"}.isdisjoint(page.values("data-stake"))
 
 
 @pytest.mark.parametrize(
@@ -49,7 +52,9 @@ async def test_settings_that_stop_every_event_are_saved_only_anyway(harness, ada
     page = await submit(ada, path, **fields)
     assert asks(page)
     assert await harness.pages("/v1/endpoints") == before
-    assert (await ada.open("POST", path, **page.form("channels") | fields, anyway="1")).location
+    assert (
+        await ada.open("POST", path, **(await ada.open("GET", path)).form("channels") | fields | answer_to(page))
+    ).location
     assert await harness.pages("/v1/endpoints") != before
 
 
@@ -86,12 +91,13 @@ async def test_test_events_are_not_recent_events(harness, organization, ada):
     assert (await submit(ada, NEW, url=URL, event_types="order.returned", filter=SHALLOW)).location
 
 
-async def test_question_shows_no_secret_and_asks_for_it_again(organization, ada):
-    assert "data-lost-secrets" not in (await submit(ada, NEW, url=URL, filter=SHALLOW)).markup
+async def test_question_shows_no_secret(organization, ada):
     await offer(organization, "sqs")
     key = {"aws_access_key_id": "AKIDEXAMPLE", "aws_secret_access_key": "hunter"}
     page = await submit(ada, NEW, url=QUEUE["url"], filter=SHALLOW, **key)
-    assert (asks(page), "data-lost-secrets" in page.markup, "hunter" in page.markup) == (True, True, False)
+    assert (asks(page), "hunter" in page.markup) == (True, False)
+    page = await submit(ada, NEW, url=f"{URL}?token=hunter", filter=SHALLOW, headers="Authorization: hunter")
+    assert (asks(page), "hunter" in page.markup) == (True, False)
 
 
 async def test_preview_uses_the_types_in_the_form(ada):
@@ -111,16 +117,40 @@ async def test_same_url_is_added_again_only_anyway(harness, ada):
     url = f"{URL}?token=Zq7xK2mVb9Lr4TtW8pYc3NdH"
     assert not asks(await submit(ada, NEW, url=url))
     count = len(await harness.pages("/v1/endpoints"))
-    assert asks(await submit(ada, NEW, url=url))
+    page = await submit(ada, NEW, url=url)
+    assert asks(page)
     assert len(await harness.pages("/v1/endpoints")) == count
-    await submit(ada, NEW, url=url, anyway="1")
+    await submit(ada, NEW, url=url, **answer_to(page))
     assert len(await harness.pages("/v1/endpoints")) == count + 1
 
 
 async def test_edit_that_repeats_a_url_is_saved_only_anyway(harness, ada):
     await submit(ada, NEW, url=URL)
-    assert asks(await submit(ada, EDIT, url=URL))
-    assert (await submit(ada, EDIT, url=URL, anyway="1")).location
+    page = await submit(ada, EDIT, url=URL)
+    assert asks(page)
+    assert (await submit(ada, EDIT, url=URL, **answer_to(page))).location
+
+
+async def test_answer_about_one_mistake_does_not_cover_another(ada):
+    page = await submit(ada, EDIT, event_types="order.payed")
+    assert asks(await submit(ada, EDIT, event_types="order.pain", **answer_to(page)))
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "https://discord.com/channels/123456789012345678/123456789012345679",
+        "https://acme.slack.com/archives/C0123ABCD",
+        "https://hooks.slack.com/services/T9876",
+    ],
+)
+async def test_wrong_chat_url_is_an_error_of_its_field(organization, ada, url):
+    await offer(organization, "slack", "discord")
+    for path in (NEW, EDIT):
+        page = await submit(ada, path, url=url, description="Ours")
+        assert (page.status, page.form("channels")["description"]) == (422, "Ours")
+        assert "url-error" in page.values("id")
+        assert url not in page.markup
 
 
 async def test_same_url_with_other_types_is_added_at_once(ada):

@@ -6,6 +6,7 @@ import pytest
 
 from relay.extras.portal.app import create_portal
 from tests.extras.portal.customer import BASE, Customer, new_session
+from tests.support.questions import answer_to
 
 PAGE = f"{BASE}/endpoints/{{id}}"
 
@@ -25,10 +26,13 @@ def stakes(page):
 @pytest.mark.parametrize(("choice", "state"), [("send", "pending"), ("cancel", "canceled")])
 async def test_narrowing_requires_a_choice(harness, organization, choice, state):
     ada, endpoint = await open_portal(harness, organization)
-    form = {"url": endpoint["url"], "filter": '{"data": {"kind": "other"}}', "anyway": "1"}
-    assert stakes(await ada.open("POST", f"{PAGE}/edit", **form)) == ["excluded"]
-    assert (await ada.open("POST", f"{PAGE}/edit", **form, stakes_seen="excluded", excluded=choice)).status == 303
-    assert [row[0] for row in await harness.sql("select delivery_state(d) from deliveries d")] == [state]
+    form = {"url": endpoint["url"], "filter": '{"data": {"kind": "other"}}'}
+    asked = await ada.open("POST", f"{PAGE}/edit", **form)
+    assert stakes(asked) == ["excluded", "unreached"]
+    await harness.post_event()
+    saved = await ada.open("POST", f"{PAGE}/edit", **form, **answer_to(asked, choice))
+    assert "2 events" in (await ada.open("GET", saved.location)).texts('role="status"')[0]
+    assert [row[0] for row in await harness.sql("select delivery_state(d) from deliveries d")] == [state] * 2
 
 
 async def test_pausing_asks_if_events_would_expire(harness, organization):

@@ -194,8 +194,13 @@ class Console(Api):
         page = Page(self.tenant.http.get(path, **self._options))
         form = page.forms[path + action] | {name: _text(name, value) for name, value in fields.items()}
         form = {name: value for name, value in form.items() if fields.get(name) is not False}  # Unchecked boxes.
-        result = Page(self.tenant.http.post(path + action, data=form, follow_redirects=True, **self._options))
+        result = self._post(path + action, form)
+        if asked := result.forms.get(path + action, {}).get("asked"):
+            result = self._post(path + action, form | {"asked": asked})
         return page.warnings, result.warnings
+
+    def _post(self, path, form):
+        return Page(self.tenant.http.post(path, data=form, follow_redirects=True, **self._options))
 
 
 class Portal(Console):
@@ -211,4 +216,4 @@ class Portal(Console):
 
     def update(self, _kind, item, fields):
         path = f"/portal/{self.tenant.organization}/endpoints/{item.id}/edit"
-        return self._submit(path, "", fields | {"anyway": "1"})[1]
+        return self._submit(path, "", fields)[1]

@@ -1,13 +1,15 @@
 """Flash messages: the confirmations shown after an action.
 
 A message only names the action. Its confirmation says what is at stake, and the next page shows the live state.
-The URL carries only a message's code, so a crafted link cannot put text on a page.
+The URL carries only a message's code and counts, so a crafted link cannot put text on a page.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from urllib.parse import urlencode
+
+from relay.extras.ui.outcomes import read_flash
 
 FLASH_PARAMETER = "said"
 
@@ -74,11 +76,11 @@ FLASH_MESSAGES: Mapping[str, str] = {
 
 
 def flash_message(code: str | None) -> str | None:
-    return FLASH_MESSAGES.get(code or "")
+    return read_flash(FLASH_MESSAGES, code)
 
 
 def with_flash(path: str, code: str) -> str:
     """Add a query parameter to `path` that makes the page show the message `FLASH_MESSAGES[code]`."""
-    assert code in FLASH_MESSAGES, code
+    assert flash_message(code), code
     separator = "&" if "?" in path else "?"
     return f"{path}{separator}{urlencode({FLASH_PARAMETER: code})}"

@@ -15,6 +15,7 @@ from urllib.parse import urlencode
 from starlette.datastructures import QueryParams
 
 from relay.domain.times import parse_rfc_3339
+from relay.extras.ui.form_wording import error_in_form_words
 from relay.services.fields import PageQuery
 from relay.services.parsing import bad_filter, parse_filter
 from relay.web.problems import ErrorCode, ProblemError
@@ -138,16 +139,19 @@ def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, st
     field_prefix = re.compile(rf"(?:^|; )({'|'.join(map(re.escape, names))}): ")
     general, *names_and_messages = field_prefix.split(rejection.problem.detail)
     errors = {"": general} if general else {}
-    errors.update(zip(names_and_messages[::2], names_and_messages[1::2], strict=True))
+    for name, message in zip(names_and_messages[::2], names_and_messages[1::2], strict=True):
+        errors[name] = error_in_form_words(message, name)
     return errors
 
 
-def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Collection[str] = ()) -> dict[str, str]:
+def form_errors(
+    rejection: ProblemError, fields: Collection[str], *, nested: Collection[str] = (), is_document: bool = False
+) -> dict[str, str]:
     """Convert a service's rejection into form errors, keyed by field name. General errors have the key "".
 
     Re-raise `rejection` if the user's input did not cause it. `nested` lists JSON Pointer prefixes, such as `/retry/`,
     to remove so that the members of a nested object match their form fields. `/login/username` matches
-    `login_username` without such a prefix.
+    `login_username` without such a prefix. If the user entered a JSON document, each message starts with a pointer.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:
@@ -155,12 +159,13 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Col
     listed = cast("list[dict[str, str]]", problem.extra.get("errors", [{"pointer": "", "detail": problem.detail}]))
     errors: dict[str, str] = {}
     for error in listed:
-        pointer, message = error["pointer"], error["detail"]
+        pointer = error["pointer"]
         name = _field_for(pointer, fields, nested)
-        if pointer and not name:
+        message = error_in_form_words(error["detail"], pointer.rpartition("/")[2])
+        if pointer and not name and is_document:
             message = f"{pointer}: {message}"
         if message not in errors.get(name, ""):
-            errors[name] = f"{errors[name]}; {message}" if name in errors else message
+            errors[name] = f"{errors[name].removesuffix('.')}. {message}" if name in errors else message
     return errors
 
 

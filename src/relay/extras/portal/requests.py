@@ -23,6 +23,7 @@ from relay.extras.portal import wording
 from relay.extras.portal.rendering import PREFIX, html, render, security_headers, shell
 from relay.extras.portal.services.sessions import load_portal, portal_client
 from relay.extras.ui.one_time_forms import ONCE, DuplicateSubmission, add_tokens, claim_token, release_token
+from relay.extras.ui.outcomes import read_flash
 from relay.extras.ui.posted_forms import read_fields
 from relay.services.context import Client
 from relay.services.parsing import not_found, parse_id
@@ -94,7 +95,7 @@ class Visit:
             session=session,
             may_change=not session.read_only,
             seconds_left=(session.expires_at - self.client.deps.runtime.now()).total_seconds(),
-            notice=wording.FLASH_MESSAGES.get(self.query("notice") or ""),
+            notice=read_flash(wording.FLASH_MESSAGES, self.query("notice")),
             errors=errors or {},
             picker_notes=self.picker_notes,
             **view,

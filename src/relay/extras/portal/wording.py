@@ -11,6 +11,7 @@ from typing import cast
 
 from relay.domain.egress.rejection import EgressRejectionReason
 from relay.extras.ui import credential_fields
+from relay.extras.ui.form_wording import error_in_form_words
 from relay.transports.interface import TransportDriver
 from relay.transports.registry import CREDENTIALS
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -98,21 +99,22 @@ def form_errors(rejection: ProblemError, driver: TransportDriver | None = None) 
     errors = {}
     for error in cast("list[dict[str, str]]", problem.extra["errors"]):
         field, _, path = error["pointer"].removeprefix("/").partition("/")
+        message = error_in_form_words(error["detail"])
         if field == "filter":
             # These messages are about the customer's own JSON.
-            errors[field] = f"At /{path}: {error['detail']}" if path else error["detail"]
+            errors[field] = f"At /{path}: {message}" if path else message
         elif field == "transport":
             errors["url"] = f"This kind of destination is not available. {_EXAMPLE_URL}"
         elif field == "secret":  # Only a chat's URL can supply one.
             errors["url"] = _PASTE_WEBHOOK
         elif field in CREDENTIALS:
-            errors[f"{field}_{path}" if path else field] = error["detail"]
+            errors[f"{field}_{path}" if path else field] = message
         elif field == "headers" and driver and field not in driver.options:
             errors[field] = f"{driver.label} does not support custom headers. Remove them."
         elif field in _FIELD_PROBLEMS:
             errors[field] = _FIELD_PROBLEMS[field]
         else:
-            errors[""] = error["detail"] if field == "cancel_excluded" else _UNUSABLE
+            errors[""] = message if field == "cancel_excluded" else _UNUSABLE
     return errors
 
 

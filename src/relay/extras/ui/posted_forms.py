@@ -13,6 +13,9 @@ from relay.web.problems import ErrorCode, reject
 
 _MAX_FIELDS = 200
 
+KEEPS_ENTRIES = "keeps_entries"
+"""The console's script adds this field. The browser then keeps typed secrets when the form comes back."""
+
 
 async def read_fields(request: Request) -> dict[str, list[str]]:
     """Return each field's values. Raise `ProblemError` if the body is not a valid form."""
@@ -28,6 +31,8 @@ async def read_fields(request: Request) -> dict[str, list[str]]:
 
 def retype_errors(submitted: Mapping[str, str], redisplayed: Mapping[str, str]) -> dict[str, str]:
     """Return an error for each field that comes back without a secret that the user typed into it."""
+    if KEEPS_ENTRIES in submitted:
+        return {}
     return {
         name: "Enter the secret in this field again. It is not shown a second time."
         for name, text in redisplayed.items()

@@ -18,6 +18,7 @@ from relay.domain.events.routing import SEPARATORS
 from relay.domain.plurals import inflect
 from relay.extras.ui import payloads, wording
 from relay.extras.ui.bidi import reveal_bidi_controls
+from relay.extras.ui.form_wording import in_form_words
 from relay.extras.ui.own_format import format_facts
 from relay.extras.ui.previews import one_line
 from relay.store.endpoints.health import MAX_COUNTED
@@ -70,6 +71,7 @@ class Renderer:
             "by_prefix": by_prefix,
             "highlight_json": highlight_json,
             "one_line": one_line,
+            "in_form_words": in_form_words,
             "payload_view": payloads.shown,
         }
 

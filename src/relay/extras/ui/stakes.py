@@ -1,27 +1,57 @@
-"""Ask before an endpoint's form saves a change that affects its undelivered events."""
+"""Ask before a form saves a change that puts something at stake.
+
+The form comes back with its question, and with the hidden field `asked`: a digest of the submitted values, followed by
+the codes of the stakes. Submitting it again answers the question, unless a value has changed or another kind of stake
+has appeared. A count that has only grown does not repeat the question.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import hashlib
+import json
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 from uuid import UUID
 
+from relay.extras.ui.one_time_forms import ONCE
+from relay.extras.ui.outcomes import Outcome
+from relay.extras.ui.posted_forms import KEEPS_ENTRIES
+from relay.extras.ui.stale_forms import SEEN, SHOWN
 from relay.services.context import Client
 from relay.services.endpoints.models import EndpointChange
 from relay.services.endpoints.service import get_change_stakes
 from relay.wording.stakes import Stake
 
+ASKED, _CHOICE = "asked", "excluded"
+_NOT_VALUES = frozenset({ASKED, _CHOICE, ONCE, SEEN, SHOWN, KEEPS_ENTRIES, "csrf", "impact_seen"})
+
+
+class Button(NamedTuple):
+    """A button in a question, which repeats the one that the user pressed."""
+
+    label: str
+    name: str
+    value: str = "yes"
+
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """A change's stakes, and the form's response.
+    """The stakes of a submitted form. Without a `button`, the user answers with the form's own."""
 
-    `seen` lists the codes of the stakes that the form showed. `choice` says what to do with the excluded events.
-    """
+    stakes: Sequence[Stake]
+    form: Mapping[str, str]
+    button: Button | None = None
 
-    stakes: list[Stake]
-    seen: list[str]
-    choice: str
+    @property
+    def asked(self) -> str:
+        """The value of the hidden field."""
+        return " ".join([_digest(self.form), *(stake.code for stake in self.stakes)])
+
+    @property
+    def choice(self) -> str:
+        """What to do with the excluded events: `send` or `cancel`."""
+        return self.form.get(_CHOICE, "")
 
     @property
     def needs_choice(self) -> bool:
@@ -31,7 +61,19 @@ class Question:
     def is_open(self) -> bool:
         if self.needs_choice and self.choice not in ("send", "cancel"):
             return True
-        return any(stake.code not in self.seen for stake in self.stakes)
+        shown = self.form[ASKED].split() if was_asked(self.form) else []
+        return any(stake.code not in shown for stake in self.stakes)
+
+    @property
+    def cancels(self) -> bool:
+        """Whether the user chose to cancel the events that these values exclude."""
+        return self.choice == "cancel" and was_asked(self.form)
+
+    @property
+    def outcomes(self) -> list[Outcome]:
+        """The effects of the saved change, with the counts at the time of the answer."""
+        excluded = "canceled" if self.cancels else "kept"
+        return [Outcome(excluded if stake.code == "excluded" else stake.code, stake.count) for stake in self.stakes]
 
     def unseen(self, warnings: list[str]) -> list[str]:
         """Return the saved change's warnings that do not repeat the question."""
@@ -40,9 +82,19 @@ class Question:
 
     def answered(self, change: EndpointChange) -> EndpointChange:
         """Return the change with the user's choice."""
-        return change.model_copy(update={"cancel_excluded": True}) if self.choice == "cancel" else change
+        return change.model_copy(update={"cancel_excluded": True}) if self.cancels else change
 
 
 async def ask(client: Client, endpoint_id: UUID, change: EndpointChange, form: Mapping[str, str]) -> Question:
-    stakes = await get_change_stakes(client, endpoint_id, change)
-    return Question(stakes, form.get("stakes_seen", "").split(), form.get("excluded", ""))
+    return Question(await get_change_stakes(client, endpoint_id, change), form)
+
+
+def was_asked(form: Mapping[str, str]) -> bool:
+    """Return whether the user has seen a question about exactly these values."""
+    return form.get(ASKED, "").partition(" ")[0] == _digest(form)
+
+
+def _digest(form: Mapping[str, str]) -> str:
+    values = {name: text.replace("\r\n", "\n").strip() for name, text in form.items() if name not in _NOT_VALUES}
+    filled = sorted((name, text) for name, text in values.items() if text)
+    return hashlib.blake2s(json.dumps(filled).encode(), digest_size=16).hexdigest()

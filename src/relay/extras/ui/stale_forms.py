@@ -33,7 +33,7 @@ def with_shown(stored: Mapping[str, str]) -> dict[str, str]:
 
 def was_shown(form: Mapping[str, str], name: str, text: str) -> bool:
     """Return whether the form opened with this text in the field."""
-    return _digest(name, text) in form.get(SHOWN, "")
+    return _digest(name, text) in form.get(SHOWN, "").split()
 
 
 def find_stale(form: Mapping[str, str], stored: Mapping[str, str], revision: str | None = None) -> Stale | None:
@@ -56,4 +56,5 @@ def edited_fields(form: Mapping[str, str], stored: Mapping[str, str]) -> list[st
 
 
 def _digest(name: str, text: str) -> str:
-    return hashlib.blake2s(f"{name}={text}".encode(), digest_size=8).hexdigest()
+    """Start with the field's name, from which forms.js learns which entries it must not put back."""
+    return f"{name}:{hashlib.blake2s(text.encode(), digest_size=8).hexdigest()}"

@@ -3,7 +3,7 @@
 A rejected form comes back with the user's script. If someone else has saved another one, the form shows both.
 
 The button `show` selects the event to try the script on, and `template` replaces the script with a ready-made one.
-A button that would lose a script or stop every event asks first. `anyway` then repeats it, as `name:value`.
+A button that would lose a script or stop every event asks first, with a `Question` that repeats the button.
 """
 
 from __future__ import annotations
@@ -11,12 +11,15 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Literal, cast
+from typing import cast
 from uuid import UUID
 
 import msgspec
 
 from relay.domain import ids
+from relay.extras.ui.form_wording import error_in_form_words
+from relay.extras.ui.outcomes import with_outcomes
+from relay.extras.ui.stakes import ASKED, Button, Question, was_asked
 from relay.extras.ui.stale_forms import SEEN, SHOWN, Stale, edited_fields, find_stale, was_shown, with_shown
 from relay.extras.ui.transformations import CHAT_SCRIPTS
 from relay.services.context import Client
@@ -39,16 +42,16 @@ from relay.services.parsing import invalid_field, parse_body, parse_filter, pars
 from relay.services.receipts.service import ReceiptQuery, get_payload, list_receipts
 from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, ProblemError
-from relay.wording.stakes import warnings_of
+from relay.wording.stakes import Stake
 
 FIELDS = ("code", "variables", "enabled", "receipt_id", "type", "payload", SEEN, SHOWN)
-BUTTONS = ("template", "show", "save", "remove", "anyway")
-
-Done = Literal["transformation_saved", "transformation_removed"]
+BUTTONS = ("template", "show", "save", "remove", ASKED)
 
 _LISTED_EVENTS = 20
 _NEW_CODE = "function handler(webhook) {\n  // Change webhook.payload here.\n  return webhook;\n}"
 _SAMPLE = {"type": "invoice.paid", "data": {"id": "in_1042", "amount": 12900, "email": "ada@example.com"}}
+_REPLACED = Stake("overwritten", "The template will replace the script in the editor.")
+_DELETED = Stake("final", "The script and its variables will be deleted, and events sent unchanged.")
 _OTHER_SCRIPT = "Someone changed or removed the saved script. Save again to replace it with this one."
 
 
@@ -59,15 +62,6 @@ class Trial:
     result: TransformationTested
     recent: RecentResults | None
     """None if the caller has used up its quota for tests on recent events."""
-
-
-@dataclass(frozen=True, slots=True)
-class Question:
-    """A warning about the button that was pressed, and the label and value of the button `anyway` that repeats it."""
-
-    text: str
-    label: str
-    value: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,19 +141,19 @@ def _refreshed(editor: Editor, stale: Stale) -> Editor:
 
 async def submit_editor(
     client: Client, endpoint_id: UUID, form: Mapping[str, str], templates: Mapping[str, str]
-) -> Editor | Done:
-    """Save or remove the script if the user pressed that button. Otherwise, try the script or the chosen template."""
+) -> Editor | str:
+    """Save or remove the script if the user pressed that button, and return the code of a flash message.
+
+    Otherwise, try the script or the chosen template.
+    """
     stored = await _load(client, endpoint_id, first_scripts={})
     revision = stored.values[SEEN]
-    button, _, value = form.get("anyway", "").partition(":")
-    form, is_confirmed = {**form, button: value}, bool(button)
     values = _submitted_values(form, stored.values["code"])
     editor = replace(stored, values=values)
     try:
         if template := templates.get(form.get("template", "")):
-            if not is_confirmed and _is_own_script(values["code"], templates):
-                text = "The template will replace the script in the editor."
-                question = Question(text, "Use the template", f"template:{form['template']}")
+            question = Question([_REPLACED], form, Button("Use the template", "template", form["template"]))
+            if question.is_open and _is_own_script(values["code"], templates):
                 return await _with_input(client, replace(editor, question=question))
             values["code"] = template
         if "save" not in form and "remove" not in form:
@@ -167,16 +161,15 @@ async def submit_editor(
             return await _with_input(client, replace(editor, trial=trial))
         if stale := find_stale(form, script_values(editor.endpoint), revision):
             return await _with_input(client, _refreshed(editor, stale))
-        if not is_confirmed:
-            ask = _question_before_removing if "remove" in form else _question_before_saving
-            asked = await ask(client, endpoint_id, editor)
-            if asked:
-                return await _with_input(client, replace(editor, question=asked))
+        ask = _question_before_removing if "remove" in form else _question_before_saving
+        question = await ask(client, endpoint_id, editor, form)
+        if question.is_open:
+            return await _with_input(client, replace(editor, question=question))
         change = script_change(editor.endpoint, None if "remove" in form else values)
         await change_endpoint(client, endpoint_id, change, frozenset({int(revision)}))
     except ProblemError as rejection:
         return await _with_input(client, replace(editor, errors=_errors(rejection)))
-    return "transformation_removed" if "remove" in form else "transformation_saved"
+    return with_outcomes("transformation_removed" if "remove" in form else "transformation_saved", question.outcomes)
 
 
 def _is_own_script(code: str, templates: Mapping[str, str]) -> bool:
@@ -184,28 +177,33 @@ def _is_own_script(code: str, templates: Mapping[str, str]) -> bool:
     return code.strip() not in (each.strip() for each in ready_made)
 
 
-async def _question_before_removing(client: Client, endpoint_id: UUID, editor: Editor) -> Question | None:
+async def _question_before_removing(
+    client: Client, endpoint_id: UUID, editor: Editor, form: Mapping[str, str]
+) -> Question:
     stakes = await get_change_stakes(client, endpoint_id, script_change(editor.endpoint, None))
-    text = " ".join(["The script and its variables will be deleted, and events sent unchanged.", *warnings_of(stakes)])
-    return Question(text, "Remove anyway", "remove:yes")
+    return Question([_DELETED, *stakes], form, Button("Remove anyway", "remove"))
 
 
-async def _question_before_saving(client: Client, endpoint_id: UUID, editor: Editor) -> Question | None:
-    """Ask if an edited script fails on or cancels every recent event, or if that cannot be checked."""
-    script = script_change(editor.endpoint, editor.values).transformation
+async def _question_before_saving(
+    client: Client, endpoint_id: UUID, editor: Editor, form: Mapping[str, str]
+) -> Question:
+    change = script_change(editor.endpoint, editor.values)
+    stakes = []
     if not editor.values["enabled"]:
-        stakes = await get_change_stakes(client, endpoint_id, script_change(editor.endpoint, editor.values))
-        return Question(" ".join(warnings_of(stakes)), "Save anyway", "save:yes") if stakes else None
-    if not edited_fields(editor.values, script_values(editor.endpoint)):
-        return None
-    recent = await _try_on_recent(client, endpoint_id, script)
+        stakes = await get_change_stakes(client, endpoint_id, change)
+    elif edited_fields(editor.values, script_values(editor.endpoint)) and not was_asked(form):
+        stakes = _script_stakes(await _try_on_recent(client, endpoint_id, change.transformation))
+    return Question(stakes, form, Button("Save anyway", "save"))
+
+
+def _script_stakes(recent: RecentResults | None) -> list[Stake]:
+    """Warn if a script fails on or cancels every recent event, or if that could not be checked."""
     if recent is None:
-        text = "The script was not tried on recent events, because you have run many checks."
-    elif recent.examined and recent.failed + recent.canceled == recent.examined:
+        return [Stake("unchecked", "The script was not tried on recent events, because you have run many checks.")]
+    if recent.examined and recent.failed + recent.canceled == recent.examined:
         text = f"This script sends none of the recent events: {recent.failed} failed, and {recent.canceled} canceled."
-    else:
-        return None
-    return Question(text, "Save anyway", "save:yes")
+        return [Stake("sends_nothing", text)]
+    return []
 
 
 def _submitted_values(form: Mapping[str, str], stored_code: str) -> dict[str, str]:
@@ -282,5 +280,5 @@ def _errors(rejection: ProblemError) -> dict[str, str]:
     errors = {}
     for error in cast("list[dict[str, str]]", problem.extra.get("errors", [])):
         name = error["pointer"].removeprefix("/transformation").removeprefix("/").partition("/")[0]
-        errors[name if name in FIELDS else ""] = error["detail"]
+        errors[name if name in FIELDS else ""] = error_in_form_words(error["detail"])
     return errors or {"": problem.detail}

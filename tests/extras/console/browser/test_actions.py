@@ -19,7 +19,7 @@ from starlette.routing import Route
 
 from relay.extras.console.app import PAGE_MODULES
 from tests.extras.console.browser.conftest import Visitor
-from tests.support.browser import WITHOUT_SCRIPT, assert_accessible
+from tests.support.browser import WITHOUT_SCRIPT, assert_accessible, next_page
 from tests.support.showcase import Showcase
 
 _counter = count(1)
@@ -65,7 +65,7 @@ class User:
 
     async def submit(self, form: Locator | None = None, button: str = "role=button") -> None:
         """Press the button of a form, by default the page's last, and wait for the next page."""
-        async with self.page.expect_navigation():
+        async with next_page(self.page):
             await (form or self.page.locator("main form").last).locator(button).click()
         await self._check_accessibility()
 

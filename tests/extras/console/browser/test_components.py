@@ -8,7 +8,7 @@ import pytest
 from playwright.async_api import expect
 
 from tests.extras.console.browser.conftest import Visitor
-from tests.support.browser import PHONE, WITHOUT_SCRIPT, assert_fits_viewport
+from tests.support.browser import PHONE, WITHOUT_SCRIPT, assert_fits_viewport, next_page
 
 pytestmark = pytest.mark.slow
 
@@ -82,7 +82,7 @@ async def test_fields_error_is_above_the_save_bar_on_a_phone(visitor: Visitor) -
     monitor, page = await visitor.open_page("/console/endpoints/new", PHONE)
     await page.locator("#url").fill("htp://example.com/hook")
     with monitor.expecting("422"):
-        async with page.expect_navigation():
+        async with next_page(page):
             await page.locator(".save-bar button").click()
     error, bar = [await page.locator(selector).bounding_box() for selector in ("#url-error", ".save-bar")]
     assert 0 < error["y"] < bar["y"] - error["height"]

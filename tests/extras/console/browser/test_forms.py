@@ -40,7 +40,7 @@ async def test_double_click_sends_one_test_event(visitor, tenant, path):
 
 
 @SCREENS
-async def test_rejected_form_marks_the_secret_to_enter_again(visitor, tenant, screen):
+async def test_rejected_form_keeps_its_secret_only_in_the_field(visitor, tenant, screen):
     monitor, page = await visitor.open_page("/console/endpoints/new", screen, key=tenant.admin)
     await page.fill("#url", URL)
     await page.fill("#event_types", "a**b")
@@ -48,7 +48,9 @@ async def test_rejected_form_marks_the_secret_to_enter_again(visitor, tenant, sc
     await page.fill("#headers", "Authorization: Bearer hunter2")
     with monitor.expecting("422"):
         await press(page, "Create endpoint")
-        await expect(page.locator("#headers-error")).to_be_visible()
+        await expect(page.locator("#event_types-error")).to_be_visible()
+    await expect(page.locator("#headers")).to_have_value("Authorization: Bearer hunter2")
+    await expect(page.locator("#headers-error")).to_have_count(0)
     await expect(page.locator("#event_types-error")).to_contain_text("a**b")
     await expect(page.locator("#url")).to_have_value(URL)
     assert "hunter2" not in await page.content()
@@ -67,7 +69,7 @@ async def test_script_that_sends_nothing_is_saved_and_removed_only_anyway(visito
     assert tenant.call("GET", path)["transformation"] is None
     await press(page, "Save anyway")
 
-    await page.wait_for_url("**/*?said=transformation_saved")
+    await expect(page.locator("main")).to_contain_text("Transformation saved")
     await page.goto(editor)
     await page.get_by_text("Templates").click()
     await page.locator("[name=template]").first.click()
@@ -81,7 +83,7 @@ async def test_script_that_sends_nothing_is_saved_and_removed_only_anyway(visito
     await expect(page.locator("#question")).to_be_visible()
     assert tenant.call("GET", path)["transformation"]["code"] == FAILING
     await press(page, "Remove anyway")
-    await page.wait_for_url("**/*?said=transformation_removed")
+    await page.wait_for_url("**/*?said=transformation_removed*")
     assert tenant.call("GET", path)["transformation"] is None
 
 

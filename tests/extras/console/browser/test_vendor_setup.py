@@ -5,7 +5,7 @@ import hmac
 from playwright.async_api import expect
 
 from tests.extras.console.browser.conftest import http_client, session_token
-from tests.support.browser import assert_accessible
+from tests.support.browser import assert_accessible, next_page
 
 BODY = b'{"action": "opened"}'
 
@@ -33,7 +33,7 @@ async def test_a_second_account_leads_to_a_delivery_and_offers_its_types(visitor
     await page.get_by_label("Source", exact=True).select_option("github-2")
     await page.get_by_label("github.issues.opened").check()
     await expect(page.locator("#timeout_seconds")).to_have_attribute("placeholder", "30 seconds")
-    async with page.expect_navigation():
+    async with next_page(page):
         await page.get_by_role("button", name="Create endpoint").click()
     created = tenant.call("GET", "/v1/endpoints")["data"][0]
     assert (created["event_types"], created["sign_as_vendor"]) == (["github.issues.opened"], False)

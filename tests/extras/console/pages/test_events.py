@@ -109,7 +109,7 @@ async def test_pagination_is_stable_in_both_directions(harness: ConsoleHarness, 
 @pytest.mark.parametrize(
     ("field", "value", "expected"),
     [
-        ("since", "yesterday", "2026-"),
+        ("since", "yesterday", "date and time"),
         ("until", "0000-13-99", ""),
         ("type", "a;b", "*"),
         ("consumer", "missing-name", "missing-name"),

@@ -23,7 +23,7 @@ async def path(harness):
 
 
 async def filled(browser, path, form, changes):
-    saving = {"enabled": "on", "save": "yes", "stakes_seen": "excluded", "excluded": "send"}
+    saving = {"enabled": "on", "save": "yes"}
     return form_fields(await browser.get(f"/console/{path}/{form}")) | saving | changes
 
 
@@ -37,7 +37,7 @@ def examples(page):
         ("edit", {"event_types": "invoice.payed"}, "removed"),
         ("edit", {"channels": "eu"}, "removed"),
         ("filter", TYPO, "removed"),
-        ("transformation", BROKEN | {"anyway": "save:yes"}, "failed"),
+        ("transformation", BROKEN, "failed"),
     ],
 )
 async def test_harm_is_previewed_and_is_reported_after_a_blind_save(harness, browser, path, form, changes, kind):
@@ -47,7 +47,7 @@ async def test_harm_is_previewed_and_is_reported_after_a_blind_save(harness, bro
     fields, before = await filled(browser, path, form, changes), await revision()
     previewed = await browser.post(f"/console/{path}/preview", fields)
     assert await revision() == before
-    saved = await browser.post(f"/console/{path}/{form}", fields)
+    saved = await browser.save(f"/console/{path}/{form}", fields)
     assert await revision() != before
     for page in (previewed, saved):
         assert (page.values("data-finding"), len(examples(page))) == ([kind], 2)
@@ -61,7 +61,7 @@ async def test_harm_is_previewed_and_is_reported_after_a_blind_save(harness, bro
 async def test_a_harmless_or_seen_impact_adds_no_step(browser, path, changes, verdict):
     fields = await filled(browser, path, "edit", changes)
     assert (await browser.post(f"/console/{path}/preview", fields)).values("data-impact") == verdict
-    assert (await browser.post(f"/console/{path}/edit", fields)).status == 303
+    assert (await browser.save(f"/console/{path}/edit", fields)).status == 303
 
 
 async def test_endpoint_form_says_that_its_other_settings_are_not_tried(browser, path):
@@ -88,7 +88,7 @@ async def test_invalid_input_and_missing_events_are_not_a_pass(browser, path):
 
 async def test_a_bug_in_the_preview_is_logged_and_the_change_is_saved(harness, browser, path, monkeypatch, caplog):
     monkeypatch.setattr("relay.extras.console.pages.endpoints.impact.preview_endpoint", lambda *_: 1 / 0)
-    await browser.post(f"/console/{path}/filter", await filled(browser, path, "filter", TYPO))
+    await browser.save(f"/console/{path}/filter", await filled(browser, path, "filter", TYPO))
     assert (await harness.relay.get(f"/v1/{path}")).json()["filter"] == {"data": {"ammount": 1}}
     assert "request_met_bug" in caplog.messages
 

@@ -20,7 +20,9 @@ async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harne
     await harness.relay.sql("update email_recipients set is_test_due = false")
     await admin.post(f"{PAGE}/test", {"target": added.values("data-recipient")[0]})
     assert [row[0] for row in await harness.relay.sql("select is_test_due from email_recipients")] == [True]
-    await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
+    asked = await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
+    assert (await admin.get(PAGE)).values("data-recipient") == added.values("data-recipient")
+    await admin.post(f"{PAGE}/remove", asked.form("target") | {"confirmed": "yes"})
     assert (await admin.get(PAGE)).values("data-recipient") == []
 
 
@@ -35,10 +37,10 @@ async def test_page_shows_the_recipients_response(harness, admin):
     assert (page.values("data-response"), "thanks" in page.markup) == (["200"], True)
 
 
-async def test_rejected_target_stays_in_the_form(admin):
-    for target in ("ops", "ftp://example.com"):
+async def test_rejected_target_is_written_into_the_form_unless_it_is_a_url(admin):
+    for target, shown in (("ops", "ops"), ("ftp://example.com/token", "")):
         page = await admin.post(PAGE, {"target": target})
-        assert (page.status, page.form("secret")["target"]) == (422, target)
+        assert (page.status, page.form("secret")["target"]) == (422, shown)
 
 
 async def test_standard_admin_sets_and_clears_the_delay(harness, admin):

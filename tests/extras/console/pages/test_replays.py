@@ -13,7 +13,7 @@ async def test_filter_is_tried_and_then_saved(harness, browser):
     invalid = [await browser.post(path, {"filter": text}) for text in ("{", "[]", '{"data": {"$gte": []}}')]
     tried = await browser.post(path, {"filter": pattern})
     unsaved = (await harness.relay.get(f"/v1/endpoints/{endpoint['id']}")).json()
-    await browser.post(path, {"filter": pattern, "save": "yes", "stakes_seen": "excluded", "excluded": "send"})
+    await browser.save(path, {"filter": pattern, "save": "yes"})
 
     assert [page.status for page in invalid] == [422, 422, 422]
     assert "/filter/data/$gte" in invalid[2].text

@@ -4,6 +4,7 @@ import pytest
 
 from tests.extras.console.pages.endpoint_forms import get_endpoint
 from tests.support.failing import exhaust
+from tests.support.questions import answer_to
 
 
 async def states(harness):
@@ -27,6 +28,46 @@ async def test_narrowing_requires_a_choice(harness, browser, action, button, cho
 
     assert (await get_endpoint(harness, endpoint))["filter"] == {"data": {"kind": "other"}}
     assert await states(harness) == [state]
+
+
+async def ask_to_narrow(harness, browser):
+    """Drop one of three types. Return the form's path and fields, and the answer that cancels its waiting event."""
+    endpoint = await harness.relay.create(event_types=["a", "b", "c"])
+    for event_type in "abb":
+        await harness.relay.send("POST", "/v1/events", {"type": event_type})
+    path = f"/console/endpoints/{endpoint['id']}/edit"
+    form = (await browser.get(path)).form("url") | {"event_types": "b c", "impact_seen": "yes"}
+    return path, form, answer_to(await browser.post(path, form), "cancel")
+
+
+async def test_answer_holds_only_for_the_values_that_were_shown(harness, browser):
+    path, form, answer = await ask_to_narrow(harness, browser)
+    page = await browser.post(path, form | answer | {"event_types": "c"})
+    assert "3 undelivered events" in page.texts('data-stake="excluded"')[0]
+    assert await states(harness) == ["pending"] * 3
+
+
+async def test_grown_backlog_is_not_asked_about_again_and_is_counted_in_the_result(harness, browser):
+    path, form, answer = await ask_to_narrow(harness, browser)
+    await harness.relay.send("POST", "/v1/events", {"type": "a"})
+    page = await browser.post(path, form | answer)
+    page = await browser.get(page.location) if page.status == 303 else page
+    assert (await states(harness)).count("canceled") == 2
+    assert "Canceled 2 events" in page.text
+
+
+async def test_pausing_a_source_asks_again_about_a_new_handler(harness, admin):
+    new = {"name": "code", "provider": "token"}
+    source = (await harness.relay.send("POST", "/v1/sources", new)).json()
+    handlers = [await harness.relay.create(name="first", source="code")]
+    path = f"/console/settings/sources/{source['id']}/pause"
+    form = (await admin.get(path)).form("handlers")
+    handlers.append(await harness.relay.create(name="second", source="code"))
+    page = await admin.post(path, form)
+    assert (page.status, sorted(page.values("data-handler"))) == (422, ["first", "second"])
+    assert [(await get_endpoint(harness, each))["state"] for each in handlers] == ["active"] * 2
+    await admin.post(path, page.form("handlers"))
+    assert [(await get_endpoint(harness, each))["state"] for each in handlers] == ["paused"] * 2
 
 
 async def test_setting_that_ends_deliveries_is_saved_the_second_time(harness, browser):

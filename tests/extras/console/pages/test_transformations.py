@@ -8,6 +8,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.ui.transformations import TEMPLATES
 from tests.extras.console.pages.endpoint_forms import edit, form_fields
+from tests.support.questions import answer_to
 
 CODE = "function handler(w) {\n  console.log(w.env.team);\n  w.payload = w.payload.data.user.name;\n  return w;\n}"
 DRAFT = {"code": CODE.replace("\n", "\r\n"), "variables": '{"team": "ops"}', "enabled": "on"}
@@ -62,9 +63,12 @@ async def test_a_script_is_saved_turned_off_and_removed(editor, browser):
     for fields, sign in (
         ({"save": "yes"}, ["on"]),
         ({"save": "yes", "enabled": ""}, ["off"]),
-        ({"anyway": "remove:yes"}, []),
+        ({"remove": "yes"}, []),
     ):
-        page = await browser.get((await editor.submit(**fields)).location)
+        page = await editor.submit(**fields)
+        if answer := answer_to(page):
+            page = await editor.submit(**fields, **answer)
+        page = await browser.get(page.location)
         assert page.values("data-transformation") == sign
 
 

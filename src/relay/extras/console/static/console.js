@@ -113,6 +113,3 @@ const PAGE_TIMEOUT_MS = 60000;
 continueList((url) => fetch(url, { signal: AbortSignal.timeout(PAGE_TIMEOUT_MS) })
   .then(async (response) => response.ok ? new DOMParser().parseFromString(await response.text(), "text/html") : null)
   .catch(() => null));
-
-// Show a rejected form's first error, which may be off the screen or behind the save bar.
-document.querySelector("main [aria-invalid=true]")?.scrollIntoView({ block: "center" });

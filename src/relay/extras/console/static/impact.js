@@ -1,5 +1,5 @@
 // Shows a form's impact on recent events whenever the user pauses. It never delays or prevents a submission.
-(() => {
+const watchImpact = () => {
   const PAUSE_MS = 600, TIMEOUT_MS = 15000, LINE_PX = 20;
   const panel = document.querySelector("[data-impact-of]");
   if (!panel) return;
@@ -8,7 +8,7 @@
   const values = (data = new FormData(form)) => `${new URLSearchParams([...data].filter(([name]) => names.includes(name)))}`;
 
   // The values that the panel describes. A rejected form may have edits that were never checked.
-  let shown = form.querySelector("[role=alert]") && !panel.children.length ? null : values();
+  let shown = form.querySelector("[role=alert], [data-question]") && !panel.children.length ? null : values();
   let timer, isChecking = false;
 
   const load = (body) => fetch(panel.dataset.url, { method: "POST", body: new URLSearchParams(body), signal: AbortSignal.timeout(TIMEOUT_MS) })
@@ -51,7 +51,7 @@
     clearTimeout(timer);
     const isStale = values() !== shown;
     panel.setAttribute("aria-busy", isStale);
-    if (isStale) timer = setTimeout(check, PAUSE_MS);
+    if (isStale && form.isConnected) timer = setTimeout(check, PAUSE_MS);
   };
 
   form.addEventListener("input", schedule);
@@ -61,4 +61,7 @@
     if (isInView && values(formData) === shown) formData.set("impact_seen", "yes");
   });
   window.addEventListener("pageshow", schedule);
-})();
+  schedule();
+};
+watchImpact();
+document.addEventListener("relay:shown", watchImpact);

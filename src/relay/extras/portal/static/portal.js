@@ -29,7 +29,9 @@
   const reveal = (target) => {
     const area = target.closest(".field") ?? target;
     document.body.scrollIntoView({ block: "start", behavior: "instant" });
-    area.scrollIntoView({ block: "nearest", behavior: "instant" });
+    // A field may be taller than the screen. A question is answered with the buttons that follow it.
+    const buttons = target.matches("[data-question]") && target.nextElementSibling?.closest(".actions");
+    for (const each of [buttons || area, target]) each.scrollIntoView({ block: "nearest", behavior: "instant" });
     // WebKit does not let a frame scroll a host page of another origin.
     const offset = area.getBoundingClientRect().top - document.body.getBoundingClientRect().top;
     tellHeight();
@@ -137,7 +139,8 @@
     poll(current, Math.min(delay + POLL_STEP_MS, MAX_POLL_MS));
   }, delay);
 
-  const show = (content, moveFocus, pressed) => {
+  // `unsavedForm` is the submitted form, if `content` returns it.
+  const show = (content, moveFocus, pressed, unsavedForm) => {
     for (const live of content.querySelectorAll("[data-live]")) sources.set(live, sourceOf(live));
     page.replaceChildren(content);
     page.ariaBusy = null;
@@ -152,10 +155,10 @@
     repeatError((alert?.querySelector("p") ?? alert)?.textContent, pressed);
     // Measure the page only after ui.js has folded its sections.
     queueMicrotask(() => {
+      if (unsavedForm) returnedForms.keepEntries(unsavedForm);
       if (!moveFocus) return tellHeight(); // The observer does not run while the frame is off screen.
-      const target = page.querySelector("[aria-invalid=true], [data-focus]");
-      (target ?? main).focus({ preventScroll: true });
-      reveal(target ?? alert ?? document.body);
+      main.focus({ preventScroll: true });
+      reveal(returnedForms.focusMessage() ?? document.body);
     });
   };
 
@@ -178,7 +181,7 @@
     } else {
       const address = addressOf(body && !response.redirected ? location.href : response.url);
       history[isNew && address !== location.href ? "pushState" : "replaceState"](session, "", address);
-      show(content, isNew, pressed);
+      show(content, isNew, pressed, returnedForms.isUnsaved(response, content) && pressed?.form);
       continueList(async (next) => {
         const rest = current === navigation && await request(next);
         return rest?.response?.ok ? parse(rest.text) : null;
@@ -201,7 +204,7 @@
       const rejection = !response.ok && parse(await response.text());
       if (session?.id !== id) return;
       if (response.status === 401) return expire({ pressed: button });
-      if (response.status === 422) return show(rejection, true, button);
+      if (response.status === 422) return show(rejection, true, button, button.form);
       if (rejection) return fail(rejection.querySelector("[role=alert]")?.textContent ?? UNREACHABLE, button);
       let size = 0;
       const progress = new TransformStream({

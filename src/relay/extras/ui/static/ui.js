@@ -52,12 +52,15 @@
 
   // ---- Forms ----
 
+  // Not `form.method`, which a field of that name replaces.
+  const isPosted = (form) => form?.matches("[method=post]");
+
   // A double click would make the browser drop the first response, which may contain a secret that is shown only once.
   // The form can be submitted again after a timeout, or when the user returns to the page.
   const SENDING_MS = 10000;
   const sentAt = new Map();
   document.addEventListener("submit", (event) => {
-    if (event.defaultPrevented || event.target.method !== "post") return;
+    if (event.defaultPrevented || !isPosted(event.target)) return;
     if (event.timeStamp - (sentAt.get(event.target) ?? -Infinity) < SENDING_MS) event.preventDefault();
     else sentAt.set(event.target, event.timeStamp);
   });
@@ -69,7 +72,7 @@
   // A fast response can put a new form under the second click.
   document.addEventListener("click", (event) => {
     const button = event.target.closest("button");
-    if (event.detail > 1 && button?.type === "submit" && button.form?.method === "post") event.preventDefault();
+    if (event.detail > 1 && button?.type === "submit" && isPosted(button.form)) event.preventDefault();
   }, { capture: true });
 
   // ---- Times ----

@@ -24,6 +24,7 @@ from relay.extras.console.pages.endpoints.view import PATH, endpoint_title, endp
 from relay.extras.console.pages.events.routes import receipt_url
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui import wording
+from relay.extras.ui.outcomes import Outcome, describe, with_outcomes
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.stale_forms import SHOWN, find_stale, with_shown
 from relay.extras.ui.wording import overlap_end
@@ -53,7 +54,7 @@ from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.wording.endpoints import is_generated_name
 from relay.wording.examples import OTHER_VERSION
-from relay.wording.stakes import Stake
+from relay.wording.stakes import Count, Stake
 
 _HANDLER_TEST = "It is retried like an ordinary event, not for three days, unless you changed the retry window."
 _NO_VENDOR_SIGNATURE = (
@@ -96,7 +97,9 @@ def has_token(endpoint: EndpointShown) -> bool:
     return DRIVERS[endpoint.transport].has_token
 
 
-async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactView | None) -> Response:
+async def confirm_change(
+    visit: PageVisit, changed: EndpointShown, harm: ImpactView | None, outcomes: Sequence[Outcome]
+) -> Response:
     """Respond to a saved change, normally by redirecting to the endpoint's page.
 
     Show a result page instead if the change has a one-time warning, which the endpoint's page would not repeat, or if
@@ -107,8 +110,9 @@ async def confirm_change(visit: PageVisit, changed: EndpointShown, harm: ImpactV
     has_offers = warnings != changed.warnings
     flash = "endpoint_repaired" if has_offers else "endpoint_changed"
     if harm or (warnings and warnings != (await current_endpoint(visit)).value.warnings):
-        return saved_page(visit, "Endpoint updated", with_flash(back, flash) if has_offers else back, harm, warnings)
-    return visit.redirect_with_flash(back, flash)
+        back = with_flash(back, flash) if has_offers else back
+        return saved_page(visit, "Endpoint updated", back, harm, describe(outcomes) + warnings)
+    return visit.redirect_with_flash(back, with_outcomes(flash, outcomes))
 
 
 async def show_pause(visit: PageVisit) -> Response:
@@ -170,7 +174,9 @@ async def dismiss(visit: PageVisit) -> Response:
         EventsToDismiss, {"failed": visit.form.has("failed"), "until": visit.form.text("until") or None}
     )
     dismissed = (await dismiss_events(visit.client, visit.path_id(ids.ENDPOINT), wanted)).value
-    return visit.redirect_with_flash(current_endpoint_url(visit), "dismissing" if dismissed.more else "dismissed")
+    counted = Outcome("dismissed", Count(dismissed.dismissed, is_exact=not dismissed.more))
+    flash = with_outcomes("dismissing" if dismissed.more else "dismissed", [counted])
+    return visit.redirect_with_flash(current_endpoint_url(visit), flash)
 
 
 async def try_now(visit: PageVisit) -> Response:
@@ -346,6 +352,7 @@ def _confirm(
         shown=with_shown({"state": endpoint.state})[SHOWN] if action == "resume" else "",
         asks_secret=action == "rotate",
         has_token=has_token(endpoint),
+        switches_now=visit.form.has("switch_now"),
         test_result=test_result,
         examples=examples,
         errors=errors or {},

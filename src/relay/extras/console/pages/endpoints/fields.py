@@ -21,6 +21,7 @@ from relay.extras.console import hmac_fields
 from relay.extras.console.forms import Form
 from relay.extras.console.pages.endpoints import advanced_fields, settings
 from relay.extras.ui import credential_fields
+from relay.extras.ui.form_wording import RETRY_LABELS
 from relay.extras.ui.posted_forms import retype_errors
 from relay.extras.ui.stale_forms import SEEN, SHOWN
 from relay.extras.ui.transformations import CHAT_SCRIPTS
@@ -34,7 +35,7 @@ from relay.transports.registry import (
     unsupported_fields,
 )
 
-RETRY_NUMBERS = tuple(settings.RETRY_LABELS)
+RETRY_NUMBERS = tuple(RETRY_LABELS)
 """The fields of a custom retry policy."""
 
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
@@ -370,5 +371,5 @@ def with_summary(errors: Mapping[str, str]) -> dict[str, str]:
 
 
 def with_lost_secrets(errors: Mapping[str, str], form: Form, deps: ServiceDeps) -> dict[str, str]:
-    """Add an error for each field of a rejected form that comes back without its secret."""
-    return {**retype_errors(form.as_dict(), submitted_values(form, deps)), **errors} if errors else {}
+    """Add an error for each field of a returned form that comes back without its secret."""
+    return {**retype_errors(form.as_dict(), submitted_values(form, deps)), **errors}

@@ -49,13 +49,13 @@ async def submit(visit: PageVisit) -> Response:
                 change = question.answered(change)
                 changed = await change_endpoint(visit.client, endpoint_id, change, frozenset({current.revision}))
                 changed.value.warnings = question.unseen(changed.value.warnings)
-                return await confirm_change(visit, changed.value, harm)
+                return await confirm_change(visit, changed.value, harm, question.outcomes)
             tested = await try_filter(visit.client, endpoint_id, parse_body(FilterToTest, {"filter": pattern}))
         except ProblemError as rejection:
             if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
                 return await _page(visit, {"": STALE_FORM})
             # With no fields listed, all messages come under the key "", and keep their JSON Pointers into the filter.
-            errors = {"filter": form_errors(rejection, ())[""]}
+            errors = {"filter": form_errors(rejection, (), is_document=True)[""]}
     return await _page(visit, errors, tested)
 
 

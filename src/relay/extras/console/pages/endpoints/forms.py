@@ -49,6 +49,8 @@ from relay.extras.console.pages.endpoints.fields import (
 from relay.extras.console.pages.endpoints.impact import SUBSCRIPTION_FIELDS, preview_subscription
 from relay.extras.console.pages.endpoints.view import PATH, endpoint_url
 from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui.form_wording import RETRY_LABELS
+from relay.extras.ui.outcomes import describe
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import has_vendors_secret
 from relay.extras.ui.stakes import Question, ask
@@ -157,8 +159,9 @@ async def change(visit: PageVisit) -> Response:
         else:
             changed.value.warnings = question.unseen(changed.value.warnings)
             if NEEDS_NEW_SECRET in changed.value.warnings:
+                changed.value.warnings += describe(question.outcomes)
                 return await _show_new_secret(visit, changed.value, harm)
-            return await confirm_change(visit, changed.value, harm)
+            return await confirm_change(visit, changed.value, harm, question.outcomes)
     return await _form(visit, submitted, with_summary(errors), current.value)
 
 
@@ -244,18 +247,18 @@ async def _form(
         unsupported=unsupported_fields(driver),
         options=list(option_fields(driver, defaults, is_new=endpoint is None)),
         retries=retry_choices(defaults.effective_retry(None if endpoint else defaults.values["retry"])),
-        retry_defaults={name: settings.input_text(name, defaults.retry.get(name)) for name in settings.RETRY_LABELS},
+        retry_defaults={name: settings.input_text(name, defaults.retry.get(name)) for name in RETRY_LABELS},
         vendor_rules=settings.vendor_rules_text(as_json(endpoint)) if endpoint and not is_handler else "",
         source_choices=[(name, name) for name in sources],
         may_become_handler=endpoint is not None and driver.is_webhook and not was_handler,
         hmac_options=ENDPOINT_HMAC_FIELDS,
         default_hmac=None if endpoint else defaults.values.get("hmac"),
         default_channels=None if endpoint or is_from_vendor else defaults.values.get("channels"),
-        retry_labels=settings.RETRY_LABELS,
+        retry_labels=RETRY_LABELS,
         sections=SECTIONS,
         changed_settings=[setting for setting in saved_settings if not setting.is_default],
         fields=fields,
-        errors=with_lost_secrets(errors, visit.form, visit.client.deps),
+        errors=with_lost_secrets(errors, visit.form, visit.client.deps) if errors or question else {},
         **await _type_picker(visit, source),
     )
 

@@ -21,6 +21,7 @@ from relay.extras.console.pages.events.rows import EventRow
 from relay.extras.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.extras.ui import wording
 from relay.extras.ui.left_behind import load_offers, missing_sentence
+from relay.extras.ui.outcomes import flash_code
 from relay.extras.ui.previews import PREVIEW_BYTES, previews
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
@@ -109,7 +110,9 @@ async def show_endpoint(visit: PageVisit) -> Response:
         has_vendors_secret=has_vendors_secret(endpoint),
         may_transform=await may_transform(visit.client, endpoint_id),
         address=mask_endpoint_url(endpoint.url),
-        offers=await load_offers(visit.client, endpoint, was_repaired=visit.query(FLASH_PARAMETER) in _AFTER_REPAIR),
+        offers=await load_offers(
+            visit.client, endpoint, was_repaired=flash_code(visit.query(FLASH_PARAMETER)) in _AFTER_REPAIR
+        ),
         why=view.blocked_reason(endpoint, is_turned_off=await is_turned_off(visit.client, endpoint_id)),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
         is_recoverable=is_recoverable,

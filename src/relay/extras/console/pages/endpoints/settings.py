@@ -13,6 +13,7 @@ from relay.domain.endpoints import handlers
 from relay.domain.endpoints.config import OPTIONS, TRANSIENT_FAILURES
 from relay.domain.endpoints.options import SECTIONS, Option, format_value
 from relay.extras.ui import credential_fields
+from relay.extras.ui.form_wording import RETRY_LABELS
 from relay.extras.ui.wording import duration, exact_duration, timeout_text
 from relay.services.context import Client
 from relay.services.deps import ServiceDeps
@@ -22,13 +23,6 @@ from relay.services.sources.models import SourceShown
 from relay.transports.interface import TransportDriver
 from relay.transports.registry import DRIVERS, option_errors, unsupported_fields
 from relay.wording.durations import format_duration
-
-RETRY_LABELS = {
-    "max_attempts": "Maximum attempts",
-    "base_seconds": "First delay",
-    "max_seconds": "Longest delay",
-    "window_seconds": "Retry window",
-}
 
 _CHOICES: Mapping[str, Mapping[str, str]] = {
     "adaptive_concurrency": {"true": "On", "false": "Off"},

@@ -18,7 +18,6 @@ from relay.services.credentials.tenant_models import TenantChange
 from relay.services.parsing import parse_body
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.public_url import base_url
-from relay.wording.stakes import warnings_of
 
 NOTICES = f"{PATH}/notices"
 
@@ -28,13 +27,15 @@ _DELAY = "notify_after_seconds"
 
 async def show(visit: PageVisit, errors: dict[str, str] | None = None, added: RecipientAdded | None = None) -> Response:
     notices = await service.read_notices(visit.client, base_url(visit.request.scope))
+    target = visit.form.text("target")
+    is_url = "/" in target or ":" in target  # It may hold a token, so only the browser keeps it.
     return visit.page(
         "settings/notices.html",
         status=422 if errors else 200,
         title="Notices",
         notices=notices,
         added=added,
-        target=visit.form.text("target") if errors else "",
+        target=target if errors and not is_url else "",
         delay=with_shown(await _stored_delay(visit)) | visit.form.as_dict(),
         errors=errors or {},
     )
@@ -48,7 +49,10 @@ async def add(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         if rejection.problem.code is ErrorCode.URL_REFUSED:
             return await show(visit, {"target": rejection.problem.detail})
-        return await show(visit, form_errors(rejection, ("target", "secret")))
+        errors = form_errors(rejection, ("target", "url", "secret"))
+        if "url" in errors:  # The recipient becomes an endpoint, which has the target as its URL.
+            errors["target"] = errors.pop("url")
+        return await show(visit, errors)
     try:
         await service.send_test_notice(visit.client, NoticeTest(target=added.id))
     except ProblemError as rejection:
@@ -66,7 +70,7 @@ async def send_test(visit: PageVisit) -> Response:
 async def remove(visit: PageVisit) -> Response:
     target = parse_body(RecipientToRemove, visit.form.filled("target")).target
     stakes = await service.get_removal_stakes(visit.client, target)
-    if warnings_of(stakes) and not visit.form.has("confirmed"):
+    if stakes and not visit.form.has("confirmed"):
         return visit.page("settings/remove_recipient.html", title="Remove recipient", target=target, stakes=stakes)
     _, clean_up = await service.remove_recipient(visit.client, target)
     response = visit.redirect_with_flash(NOTICES, "recipient_removed")

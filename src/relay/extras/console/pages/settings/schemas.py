@@ -97,7 +97,7 @@ async def add_schema(visit: PageVisit) -> Response:
         harmful_impact = await impact_to_confirm(visit, _preview_new)
         saved = await put_schema(visit.client, event_type, version, text)
     except ProblemError as rejection:
-        return await show_schemas(visit, form_errors(rejection, ()))
+        return await show_schemas(visit, form_errors(rejection, (), is_document=True))
     warnings = await check_example(visit.client, event_type)
     if harmful_impact or saved.warnings:
         return saved_page(visit, "Schema saved", SCHEMAS, harmful_impact, saved.warnings + warnings)

@@ -171,7 +171,7 @@ def parse_field(name: str, text: str) -> object:
         return text or None
     if is_duration(name) and text:
         if (seconds := parse_form_duration(text)) is None:
-            raise invalid_field(name, "Enter a number and a unit, such as 30 days.")
+            raise invalid_field(name, "Enter a number and a unit, such as 15 minutes or 2 days.")
         if name in SETTINGS and (most := SETTINGS[name].maximum) and seconds > most:
             raise invalid_field(name, f"Enter at most {input_text(name, most)}.")
         return int(seconds) if seconds.is_integer() else seconds

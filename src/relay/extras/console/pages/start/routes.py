@@ -77,7 +77,7 @@ async def show_start(visit: PageVisit, errors: Mapping[str, str] | None = None, 
         destination=await destination_view(visit, PATH, goal=SEND) if needs_endpoint else None,
         result=await load_result(visit, endpoint.id) if endpoint else None,
         values=submitted_values(visit.form, visit.client.deps),
-        errors=with_lost_secrets(errors or {}, visit.form, visit.client.deps),
+        errors=with_lost_secrets(errors, visit.form, visit.client.deps) if errors else {},
         secrets=secrets,
         base_url=base_url(visit.request.scope),
     )

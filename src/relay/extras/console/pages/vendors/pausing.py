@@ -11,6 +11,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.extras.console.pages.vendors.routes import ENDPOINTS_ON_PAGE, SOURCES, current_vendor
 from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.extras.ui.stale_forms import STALE_FORM
 from relay.services.endpoints.service import pause_endpoint, resume_endpoint
 from relay.services.endpoints.source_links.fan_out import read_fan_outs
 from relay.services.endpoints.stakes import get_stakes
@@ -24,7 +25,7 @@ def _affected(source: SourceShown, action: str) -> list[LinkedEndpoint]:
     return [handler for handler in source.endpoints if handler.state == state]
 
 
-async def show_confirmation(visit: PageVisit, action: str) -> Response:
+async def show_confirmation(visit: PageVisit, action: str, errors: dict[str, str] | None = None) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     source, _ = await current_vendor(visit)
     handlers = _affected(source, action)
@@ -36,6 +37,8 @@ async def show_confirmation(visit: PageVisit, action: str) -> Response:
         others = [endpoint for endpoint in fan_out.endpoints if not endpoint.source and endpoint.state == "active"]
     return visit.page(
         "vendors/pausing.html",
+        status=422 if errors else 200,
+        errors=errors or {},
         title=f"{action.capitalize()} handlers",
         source=source,
         action=action,
@@ -46,13 +49,14 @@ async def show_confirmation(visit: PageVisit, action: str) -> Response:
 
 
 async def change_state(visit: PageVisit, action: str) -> Response:
-    """Change only the handlers that the confirmation listed."""
+    """Ask again if the action would change a handler that the confirmation did not list."""
     source, _ = await current_vendor(visit)
     change = pause_endpoint if action == "pause" else resume_endpoint
-    listed = visit.form.text("handlers").split()
-    for handler in _affected(source, action):
-        if handler.id in listed:
-            await change(visit.client, ids.parse(ids.ENDPOINT, handler.id))
+    handlers, listed = _affected(source, action), visit.form.text("handlers").split()
+    if any(handler.id not in listed for handler in handlers):
+        return await show_confirmation(visit, action, {"": STALE_FORM})
+    for handler in handlers:
+        await change(visit.client, ids.parse(ids.ENDPOINT, handler.id))
     return visit.redirect_with_flash(f"{SOURCES}/{source.id}", f"handlers_{action}d")
 
 

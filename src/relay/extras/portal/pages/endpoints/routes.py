@@ -19,6 +19,7 @@ from relay.extras.portal.services.outage import is_outage
 from relay.extras.portal.services.reasons import explain_endpoint
 from relay.extras.ui import credential_fields
 from relay.extras.ui.left_behind import load_offers, missing_sentence
+from relay.extras.ui.outcomes import Outcome, flash_code, with_outcomes
 from relay.extras.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.extras.ui.stale_forms import SHOWN, find_stale, with_shown
 from relay.extras.ui.transformation_editor import script_values
@@ -41,7 +42,7 @@ from relay.services.recoveries.service import is_disabled_by_user, recent_recove
 from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
 from relay.wording.examples import OTHER_VERSION
-from relay.wording.stakes import warnings_of
+from relay.wording.stakes import Count, warnings_of
 
 _RECENT_LIMIT = 10
 _AFTER_REPAIR = ("saved", "resumed", "transformation_saved", "transformation_removed")
@@ -78,7 +79,7 @@ async def show(visit: Visit, errors: Mapping[str, str] | None = None, *, reveal:
     """
     endpoint = await current_endpoint(visit)
     endpoint_id = visit.path_id(ids.ENDPOINT)
-    notice = visit.query("notice")
+    notice = flash_code(visit.query("notice"))
     # Show a secret that was just created. The browser removes `notice` from the URL, so a reload hides it again.
     reveal = reveal or notice in ("added", "rotated")
     secret = (await get_secret(visit.client, endpoint_id)).secret if reveal else None
@@ -191,7 +192,9 @@ async def show_dismiss(visit: Visit) -> Response:
 async def dismiss(visit: Visit) -> Response:
     wanted = parse_body(EventsToDismiss, {"failed": "failed" in visit.form, "until": visit.form.get("until") or None})
     dismissed = (await dismiss_events(visit.client, visit.path_id(ids.ENDPOINT), wanted)).value
-    return visit.redirect(f"/endpoints/{dismissed.id}", "dismissing" if dismissed.more else "dismissed")
+    counted = Outcome("dismissed", Count(dismissed.dismissed, is_exact=not dismissed.more))
+    flash = with_outcomes("dismissing" if dismissed.more else "dismissed", [counted])
+    return visit.redirect(f"/endpoints/{dismissed.id}", flash)
 
 
 async def delete(visit: Visit) -> Response:
