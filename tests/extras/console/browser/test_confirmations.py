@@ -1,0 +1,53 @@
+"""A confirmation shows what is at stake inside the viewport, on a phone too."""
+
+import httpx
+import pytest
+from playwright.async_api import expect
+
+from tests.support.browser import PHONE
+
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("device", [{}, PHONE], ids=["desktop", "phone"])]
+
+
+async def expect_stakes(page, *codes):
+    for code in codes:
+        await expect(page.locator(f'[data-stake="{code}"]:visible')).to_be_in_viewport(ratio=1)
+
+
+async def test_erasure_says_that_it_waits_and_can_finish_now(visitor, tenant, device):
+    tenant.endpoint("delayed", tenant.unused_url, delay_seconds=3600)
+    receipt = tenant.send("user.updated", relay_subject="ada")
+    _, page = await visitor.open_page("/console/erasures", device, key=tenant.admin)
+    await page.locator("main [name=subject]").fill("ada")
+    await page.get_by_role("button", name="Erase events").click()
+    await expect_stakes(page, "final", "awaited")
+    await page.get_by_role("button", name="Erase events").click()
+    await expect(page.locator("[data-waiting]")).to_be_visible()
+
+    await page.goto(f"/console/receipts/{receipt}")
+    await page.locator("[data-waiting-erasure] a").click()
+    await page.locator("details.confirm summary").click()
+    await expect_stakes(page, "discarded")
+
+
+async def test_deleting_a_source_counts_its_held_events(visitor, tenant, device):
+    source = tenant.call("POST", "/v1/sources", {"name": "shop", "provider": "token"})
+    handler = tenant.call("POST", "/v1/endpoints", {"name": "orders", "url": tenant.unused_url, "source": "shop"})
+    tenant.call("POST", f"/v1/endpoints/{handler['id']}/pause")
+    async with httpx.AsyncClient() as client:
+        (await client.post(source["ingest_url"], json={"type": "paid"})).raise_for_status()
+    _, page = await visitor.open_page(f"/console/settings/sources/{source['id']}", device, key=tenant.admin)
+    await page.locator("details.confirm summary", has_text="Delete").click()
+    await expect_stakes(page, "orphaned", "held")
+
+
+async def test_deleting_a_customer_counts_its_waiting_events(visitor, relay, device):
+    organization = relay.new_tenant(kind="organization")
+    customer = organization.new_customer("Ada", "ada")
+    endpoint = customer.call("POST", "/v1/endpoints", {"url": "https://receiver.example/hook"})
+    customer.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    customer.send("invoice.paid")
+    settings = f"/console/settings/tenants/{organization.call('GET', '/v1/tenants/ada')['id']}/settings"
+    _, page = await visitor.open_page(settings, device, key=organization.admin)
+    await page.get_by_role("button", name="Delete").click()
+    await expect_stakes(page, "failed", "final")
