@@ -208,7 +208,7 @@ def test_a_customers_key_is_found_by_id():
 def test_a_search_prints_its_first_matches_and_continues():
     def event(number):
         match = {"field": "payload", "before": "", "text": f"order-{number}", "after": "\x1b[2J"}
-        fields = {"state": "closed", "outcome": "delivered", "deliveries": [], "match": match}
+        fields = {"state": "closed", "outcome": "delivered", "deliveries": [], "delivery_count": 0, "match": match}
         identity = {"receipt_id": f"rcp_{number}", "event_id": f"evt_{number}", "type": "a"}
         return {**identity, "received_at": "2026-12-01T09:00:00Z", **fields}
 
