@@ -171,3 +171,13 @@ async def test_settings_and_merged_objects_are_reset(harness):
 async def test_limit_that_follows_adaptive_concurrency_is_not_omitted(harness):
     await harness.create(name="a")
     assert await omitted(harness, {"endpoints": {"a": {"adaptive_concurrency": True}}}) == {}
+
+
+async def test_pruned_type_with_a_schema_stays_archived(harness):
+    await harness.send("PUT", "/v1/schemas/old/v1", {"type": "object"})
+    await harness.send("PUT", "/v1/event-types/old", {"description": "Old.", "archived": True})
+    config = {"event_types": {"new": {"description": "New."}}}
+    await send(harness, config, prune=True)
+    left = (await harness.get("/v1/event-types/old")).json()
+    assert (left["archived"], left["description"]) == (True, "")
+    assert not (await send(harness, config, prune=True))["changes"]
