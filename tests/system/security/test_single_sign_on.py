@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.support.browser import find_browser, running_browser
+from tests.support.browser import find_browser, next_page, running_browser
 from tests.support.installation import LOOPBACK, api, free_port
 from tests.support.servers.oidc_provider import CLIENT_SECRET, oidc_provider
 
@@ -64,7 +64,7 @@ async def test_users_act_with_their_role_until_it_is_removed(site, installation)
     await site.page.goto(f"{site.first}/endpoints/new")
     await site.page.fill("[name=description]", "ledger")
     await site.page.fill("[name=url]", f"http://{LOOPBACK}:{free_port()}/")
-    async with site.page.expect_navigation():
+    async with next_page(site.page):
         await site.page.press("[name=url]", "Enter")
     await site.page.goto(f"{site.second}/settings/audit")
     assert {"user:admin", "admin@example.com"} <= set((await site.page.inner_text("tbody")).split())
