@@ -18,7 +18,9 @@ from tests.support.servers.receiver import Receiver
 
 SCREENS = {"desktop": {"viewport": {"width": 1280, "height": 800}}, "phone": PHONE}
 IN_CI = {("console/endpoints/{id}/edit", "desktop"), ("portal/endpoints/new", "phone")}
-API_WORDS = re.compile(r"Field required|should (be|have|match)|keyword|In the CLI|Z or an offset|^/(url|name)|`\w+`")
+API_WORDS = re.compile(
+    r"Field required|should (be|have|match)|keyword|In the CLI|Z or an offset|^/(url|name)|^(since|until): |`\w+`"
+)
 
 ENTRIES = "input[name]:not([type=hidden]), select[name], textarea[name]"
 READ = f"""(form) => [...form.querySelectorAll("{ENTRIES}")].map(
@@ -113,6 +115,7 @@ async def submit_and_check(page, element, form, screenshot):
     await (await element.query_selector(f"{named}:visible")).click()
 
     message = (await page.wait_for_function(FOCUSED_MESSAGE)).as_element()
+    await expect(page.locator("[data-impact-of][aria-busy=true]")).to_have_count(0)  # The preview grows the save bar.
     await page.screenshot(path=screenshot)
     box, viewport = await message.bounding_box(), page.viewport_size
     assert -1 <= box["y"] <= viewport["height"] - box["height"] + 1

@@ -21,7 +21,7 @@ from playwright.async_api import Page, expect
 
 from tests.extras.console.browser.conftest import Visitor, http_client, session_token
 from tests.extras.console.browser.pages import key_for, patterns, urls
-from tests.support.browser import PHONE, assert_accessible, assert_fits_viewport
+from tests.support.browser import PHONE, assert_accessible, assert_fits_viewport, next_page
 from tests.support.servers.scripted_server import Peer, ScriptedServer
 from tests.support.showcase import RETRY_THREE_TIMES, Showcase
 
@@ -203,7 +203,8 @@ async def test_a_scripts_results_are_inert_and_accessible(visitor, showcase, axe
         await page.select_option("#receipt_id", "")
         # Logs and errors mask a variable's value, so the text that they must show comes from the payload.
         await page.fill("#payload", json.dumps({"text": hostile("sample") + BIDI + "W" * 300}))
-        await page.get_by_role("button", name="Try script").click()
+        async with next_page(page):
+            await page.get_by_role("button", name="Try script").click()
         for selector in (shown, "#logs"):
             assert f"<{MARK}>sample" in await page.inner_text(selector)
         assert code in await assert_inert(page)

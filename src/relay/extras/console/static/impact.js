@@ -27,8 +27,9 @@ const watchImpact = () => {
     const isFolded = "folded" in panel.dataset && !panel.querySelector("[open]");
     if (isFolded) for (const each of result?.querySelectorAll("details") ?? []) each.open = false;
     panel.replaceChildren(...result?.children ?? [failure()]);
-    // In a sticky bar, the panel may have grown over the field that is being edited.
-    const field = document.activeElement.closest("input, select, textarea")?.getBoundingClientRect();
+    // In a sticky bar, the panel may have grown over the question, or over the field that is being edited.
+    const focused = document.activeElement;
+    const field = (focused.closest("[data-question]") ?? focused.closest("input, select, textarea"))?.getBoundingClientRect();
     const covered = field && field.top < innerHeight ? field.bottom - panel.getBoundingClientRect().top : 0;
     if (panel.closest(".save-bar") && covered > 0) scrollBy(0, covered + LINE_PX);
   };

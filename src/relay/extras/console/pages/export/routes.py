@@ -5,11 +5,12 @@ from __future__ import annotations
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.extras.console.lists import filter_errors
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.services.export.service import ExportQuery, export_attempts
 from relay.services.parsing import parse_filter
 from relay.web.downloads import DownloadResponse
-from relay.web.problems import ProblemError
+from relay.web.problems import ErrorCode, ProblemError
 
 _FILTERS = ("format", "endpoint", "since", "until")
 _FIELDS = (*_FILTERS, "customers")
@@ -23,7 +24,10 @@ async def export(visit: PageVisit) -> Response:
     try:
         download = await export_attempts(visit.client, parse_filter(ExportQuery, params))
     except ProblemError as rejection:
-        return _form(visit, {"": rejection.problem.detail}, rejection.problem.kind.status)
+        problem = rejection.problem
+        is_about_filter = problem.code is ErrorCode.BAD_FILTER
+        errors = filter_errors(rejection, ("since", "until")) if is_about_filter else {"": problem.detail}
+        return _form(visit, errors, problem.kind.status)
     return DownloadResponse(download.for_spreadsheets())
 
 
