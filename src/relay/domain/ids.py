@@ -33,6 +33,7 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 _EPOCH_DAY = EPOCH.toordinal()
 _LAST_DAY = date.max.toordinal()
+_MILLISECOND = timedelta(milliseconds=1)
 _DAY_MS = 86_400_000
 _LAST = (1 << 128) - 1
 
@@ -84,7 +85,7 @@ def last_delivery_before(receipt: UUID) -> UUID:
 
 
 def time_of(value: UUID) -> datetime:
-    return EPOCH + timedelta(milliseconds=unix_ms(value))
+    return EPOCH + unix_ms(value) * _MILLISECOND
 
 
 def first_at(timestamp: datetime) -> UUID:
@@ -93,7 +94,7 @@ def first_at(timestamp: datetime) -> UUID:
     The time in an ID has millisecond precision and cannot be earlier than 1970.
     """
     # Negating twice makes the division round up.
-    ms = -((EPOCH - timestamp) // timedelta(milliseconds=1))
+    ms = -((EPOCH - timestamp) // _MILLISECOND)
     return UUID(int=max(ms, 0) << 80)
 
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import NamedTuple, Protocol
+from typing import Protocol
 from uuid import UUID
 
+from msgspec import Struct
 from pydantic import Field
 
 from relay.domain.schemas.name import SchemaName
@@ -34,7 +35,7 @@ class NewEvent:
     schema: SchemaName | None = None
 
 
-class NewMessage(NamedTuple):
+class NewMessage(Struct, frozen=True):
     """An event to publish by Svix's rules. The caller has validated its fields.
 
     `event_id` must be unique in the tenant. A repeated `idempotency_key` returns the first event, whatever the content.
@@ -58,7 +59,7 @@ class NewMessage(NamedTuple):
     trace_headers: Sequence[tuple[bytes, bytes]] = ()
 
 
-class Published(NamedTuple):
+class Published(Struct, frozen=True):
     """A durably stored message. `is_earlier` is true if an earlier request with the same idempotency key stored it."""
 
     receipt_id: UUID

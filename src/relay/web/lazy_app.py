@@ -6,7 +6,7 @@ import asyncio
 import gc
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar
 
 from starlette.types import ASGIApp, Receive, Scope, Send
@@ -39,11 +39,16 @@ class LazyValue(Generic[T]):
 
 
 class LazyApp(LazyValue[ASGIApp]):
-    """An ASGI app that forwards requests to the app that `build` returns."""
+    """An ASGI app that forwards requests to the app that `build` returns. `app` is None until a request has got it."""
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        app = await self.get()
-        await app(scope, receive, send)
+    app: ASGIApp | None = None
+
+    def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
+        return (self.app or self._serve_when_built)(scope, receive, send)
+
+    async def _serve_when_built(self, scope: Scope, receive: Receive, send: Send) -> None:
+        self.app = await self.get()
+        await self.app(scope, receive, send)
 
 
 def _build_in_thread(build: Callable[[], T]) -> asyncio.Future[T]:

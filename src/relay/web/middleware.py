@@ -31,10 +31,11 @@ def route_by_path(exact: Mapping[str, ASGIApp], fallback: ASGIApp) -> ASGIApp:
 
 def route_by_prefix(prefix: str, mounted: ASGIApp, fallback: ASGIApp) -> ASGIApp:
     """Return an app that routes `prefix` and its subpaths to `mounted`, and all others to `fallback`."""
+    directory = f"{prefix}/"
 
-    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        is_mounted = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
-        await (mounted if is_mounted else fallback)(scope, receive, send)
+    def dispatch(scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
+        is_mounted = scope["type"] == "http" and f"{scope['path']}/".startswith(directory)
+        return (mounted if is_mounted else fallback)(scope, receive, send)
 
     return dispatch
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from difflib import get_close_matches
 
 from relay.web.problems import ErrorCode, reject
@@ -22,12 +22,13 @@ _SYNONYMS = {
 }
 
 
-def check_header_names(headers: Iterable[tuple[bytes, bytes]], supported: Collection[bytes]) -> None:
+def check_header_names(names: Collection[bytes], supported: Collection[bytes]) -> None:
     """Raise `ProblemError` (`malformed`) for a `Relay-` header that is not `supported`. All names are lowercase.
 
     Another Relay's delivery passes with any headers, because that Relay may be newer.
     """
-    names = [name for name, _ in headers]
+    if b"relay" not in b"".join(names):  # This search costs less than testing each name.
+        return
     unknown = next((name for name in names if name.startswith(PREFIXES) and name not in supported), None)
     if unknown is None or _DELIVERY_ID in names:
         return

@@ -3,7 +3,6 @@
 import importlib
 import inspect
 import pkgutil
-from dataclasses import replace
 
 import pytest
 from msgspec import structs
@@ -41,7 +40,7 @@ async def test_every_use_case_rejects_a_caller_without_its_scope(client):
             ANONYMOUS, scopes=frozenset(Scope) - {use_case.scope, *use_case.permission.alternatives}
         )
         with pytest.raises(ProblemError) as raised:
-            await use_case(replace(client, caller=caller))
+            await use_case(structs.replace(client, caller=caller))
         assert raised.value.problem.code == "scope_missing"
 
 

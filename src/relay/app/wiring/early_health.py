@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable
+
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.services import ServiceDeps
@@ -14,11 +16,14 @@ from relay.web.responses import JSON, HttpResponse
 def with_early_health(apis: LazyApp, deps: ServiceDeps) -> ASGIApp:
     """Return an app that forwards to `apis`, except for valid health checks that arrive before it is built."""
 
-    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+    async def serve_early(scope: Scope, receive: Receive, send: Send) -> None:
         if not apis.built.done() and (response := await _health_check(scope, deps)) is not None:
             await send_response(response, RequestBody.from_scope(scope, receive), send)
         else:
             await apis(scope, receive, send)
+
+    def dispatch(scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
+        return (apis.app or serve_early)(scope, receive, send)
 
     return dispatch
 

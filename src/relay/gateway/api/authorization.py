@@ -102,7 +102,7 @@ class AuthMiddleware:
             if isinstance(counted_as, RejectReason):
                 self._deps.emit(RequestRefused(counted_as))
             raise
-        check_header_names(scope["headers"], _KNOWN_HEADERS)
+        check_header_names(dict(scope["headers"]), _KNOWN_HEADERS)
         if scope["method"] not in READ_METHODS:
             require_quorum(self._deps.barrier)
         scope = {**scope, CALLER: authenticated.caller}

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.events.idempotency import ANY_CONTENT, InvalidIdempotencyKey, check_key, message_key
+from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key, message_key
 from relay.domain.events.ordering_key import nearest_ordering_key, with_ordering_key
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, InvalidEventType, check_event_type
 from relay.domain.events.subject import nearest_subject, subject_digest
@@ -55,28 +55,30 @@ class JournalPublisher:
         self._check_size(message.payload)
         hops = 0 if message.hops is None else read_hops({HOPS: message.hops})
         # This API accepts any subject or ordering key, so an invalid one is converted instead of rejected.
-        subject = nearest_subject(message.subject or b"")
-        trace_context = read_trace_context(read_headers(message.trace_headers))
+        subject = nearest_subject(message.subject) if message.subject else None
+        ordering_key = nearest_ordering_key(message.ordering_key) if message.ordering_key else None
+        forwarded = read_trace_context(read_headers(message.trace_headers)) if message.trace_headers else ()
+        if message.script_params or message.tags:
+            forwarded += params_as_headers(message.script_params) + tags_as_headers(message.tags)
         posted = PostedEvent(
             message.type,
             message.event_id,
             None if message.idempotency_key is None else message_key(message.idempotency_key),
             message.content_type,
             message.payload,
-            with_ordering_key(
-                trace_context + params_as_headers(message.script_params) + tags_as_headers(message.tags),
-                nearest_ordering_key(message.ordering_key or b""),
-            ),
+            with_ordering_key(forwarded, ordering_key),
             subject_digest=subject_digest(subject) if subject else None,
             payload_retention_seconds=message.payload_retention_seconds,
             deliver_at=message.deliver_at,
             channels=message.channels,
             has_unique_id=message.event_id is not None,
+            compares_content=False,
         )
         submission = self._build(caller, posted, await self._validate(caller, posted), hops)
-        if posted.key is not None:
-            submission.fingerprint = ANY_CONTENT  # A repeated key is a duplicate even if the content differs.
-        receipt_id = receipt_of((await self._append(submission)).body)
+        outcome = await self._append(submission)
+        if isinstance(outcome, Stored) and not outcome.is_revived:
+            return Published(submission.envelope.receipt_id, is_earlier=False)
+        receipt_id = receipt_of(outcome.body)
         is_duplicate = receipt_id != submission.envelope.receipt_id
         return Published(receipt_id, is_duplicate)
 

@@ -185,6 +185,14 @@ def test_channels_select_endpoints_also_in_a_replay(api, app, organization, rece
     assert sorted(len(each["deliveries"]) for each in receipts) == [1, 2, 3]
 
 
+def test_messages_of_one_type_share_no_fields(api, app):
+    bodies = [{"payload": {"n": 1}}, {"payload": {"n": 2}, "eventId": "two"}, {"payload": {"n": 3}}]
+    created = [post(api, **body).json() for body in bodies]
+    stored = [api.get(f"/app/ada/msg/{message['id']}").json() for message in created]
+    assert stored == created
+    assert [(message["payload"]["n"], message["eventId"]) for message in stored] == [(1, None), (2, "two"), (3, None)]
+
+
 def test_unsupported_headers_are_rejected(api, app):
     used = {"Relay-Subject": "ada", "Relay-Ordering-Key": "a"}
     api.post("/app/ada/msg", json=MESSAGE, headers=used).raise_for_status()

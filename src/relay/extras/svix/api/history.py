@@ -135,7 +135,7 @@ def _event_types(request: Request) -> list[str] | None:
 
 def id_time(value: UUID) -> str:
     """Return the time in an ID. Responses show this time, so that it agrees with the order and filters of lists."""
-    return timestamps.write(uuids.EPOCH + timedelta(milliseconds=uuids.unix_ms(value)))
+    return timestamps.write(uuids.time_of(value))
 
 
 def message_out(message: Message, payload: object = None) -> dict[str, Any]:

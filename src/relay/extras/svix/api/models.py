@@ -86,6 +86,7 @@ class Query(BaseModel):
 
 B = TypeVar("B", bound=Body)
 Q = TypeVar("Q", bound=Query)
+T = TypeVar("T")
 
 
 def check_value_count(text: bytes) -> None:
@@ -97,12 +98,23 @@ def check_value_count(text: bytes) -> None:
 
 def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = decode_rounded) -> B:
     """Parse and validate a JSON body. Raise `SvixError` (422) if it is invalid."""
+    return validate_body(model, decode_body(body, decode))
+
+
+def decode_body(body: bytes, decode: Callable[[bytes], T]) -> T:
+    """Decode a JSON body. Raise `SvixError` (422) if it is malformed."""
     try:
-        return model.model_validate(decode_json(decode, body))
+        return decode_json(decode, body)
     except ProblemError as malformed:
         raise invalid(("body",), malformed.problem.detail, DECODE_ERROR) from None
     except msgspec.ValidationError:
         raise invalid(("body",), "A number in the body is too large.", DECODE_ERROR) from None
+
+
+def validate_body(model: type[B], document: object) -> B:
+    """Validate a decoded body. Raise `SvixError` (422) if it is invalid."""
+    try:
+        return model.model_validate(document)
     except ValidationError as failure:
         raise invalid_values(_describe("body", details) for details in failure.errors()) from None
 

@@ -265,7 +265,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
             yield leader, Stored(body)
         case AppendResult.REVIVED:  # The event was canceled for lack of a quorum, and the client has sent it again.
             body = appended.response or b""
-            yield leader, Stored(body)
+            yield leader, Stored(body, is_revived=True)
         case AppendResult.REPLAYED:  # The request is a duplicate.
             body = appended.response or b""
             yield leader, AlreadyStored(body)

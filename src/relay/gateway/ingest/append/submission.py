@@ -24,9 +24,10 @@ DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the 
 
 
 class Stored(Struct, frozen=True):
-    """The event is durable. `body` is the 202 response body."""
+    """The event is durable. `body` is the 202 response body. A revived event keeps the IDs of its first submission."""
 
     body: bytes
+    is_revived: bool = False
 
 
 class AlreadyStored(Struct, frozen=True):

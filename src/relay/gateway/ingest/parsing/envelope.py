@@ -10,7 +10,7 @@ from msgspec import Struct
 from relay.domain import ids
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.events.envelope import Envelope
-from relay.domain.events.idempotency import content_fingerprint
+from relay.domain.events.idempotency import ANY_CONTENT, content_fingerprint
 from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import SchemaName
 from relay.gateway.ingest.append.submission import Submission, Validated
@@ -47,6 +47,7 @@ class PostedEvent(Struct, frozen=True):
     channels: tuple[str, ...] = ()
     has_unique_id: bool = False  # Whether the event is a conflict if its tenant already has its `event_id`.
     payload_retention_seconds: int | None = None
+    compares_content: bool = True  # If not, a repeated `key` is a duplicate even if the content differs.
 
 
 def build_submission(
@@ -82,12 +83,16 @@ def build_submission(
         posted.deliver_at,
         posted.requested_schema is not None,
     )
-    key = posted.key
+    fingerprint = None
+    if posted.key is not None:
+        fingerprint = (
+            content_fingerprint(posted.type, sha256, posted.channels) if posted.compares_content else ANY_CONTENT
+        )
     return Submission(
         envelope,
         caller,
-        key,
-        None if key is None else content_fingerprint(posted.type, sha256, posted.channels),
+        posted.key,
+        fingerprint,
         assigned,
         requested_schema=posted.requested_schema,
         catalog_version=validated.catalog_version,

@@ -83,7 +83,7 @@ class IngestHandler(ABC):
         try:
             if is_post or self.accepts_any_method:
                 if UNKNOWN in headers and not self.accepts_any_header:
-                    check_header_names(scope["headers"], INGEST_HEADERS)
+                    check_header_names(dict(scope["headers"]), INGEST_HEADERS)
                 response = await self.accept(scope, headers, request_body, arrived, trace)
             elif scope["method"] == "OPTIONS" and (origin := headers.get(WEBHOOK_REQUEST_ORIGIN)):
                 response = _handshake_response(origin)

@@ -33,7 +33,7 @@ def head(envelope: Envelope) -> bytes:
 
 def receipt_of(body: bytes) -> UUID:
     """Return the receipt ID in a 202 response body."""
-    return UUID(body[_RECEIPT_DIGITS].decode())
+    return UUID(int=int(body[_RECEIPT_DIGITS], 16))
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Sequence[UUID], targets: Sequence[bytes]) -> bytes:
