@@ -10,6 +10,7 @@ from relay.domain.telemetry.events import QuorumLost, QuorumRegained
 from relay.services.context import _NO_QUORUM, _UNCONFIRMED
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, URL, Harness
 from tests.support.installation import eventually
+from tests.support.organizations import create_organization
 from tests.support.pull import Consumer
 from tests.support.servers.cluster import Cluster
 
@@ -134,3 +135,19 @@ async def test_receive_needs_quorum_and_uses_no_attempt(
     assert (reply.status, reply.code) == (503, "journal_quorum")
     cluster.thaw()
     assert [each["attempt"] for each in await consumer.receive()] == [1]
+
+
+@pytest.mark.parametrize(
+    ("path", "body"), [("/v1/tenants", {"name": "Ada", "uid": "ada"}), (ENDPOINTS, {"url": URL, "name": "ledger"})]
+)
+async def test_creation_waits_for_synchronous_standbys_at_a_quorum_of_one(
+    cluster: Cluster, cluster_database: str, path: str, body: dict[str, str]
+) -> None:
+    async with Harness.start(cluster.dsn(cluster_database), quorum_seconds=0.25) as harness:
+        await create_organization(harness, uids=())
+        cluster.freeze()
+        try:
+            reply = await harness.send("POST", path, body)
+        finally:
+            cluster.thaw()
+    assert (reply.status, reply.json()["detail"]) == (503, _UNCONFIRMED.detail)

@@ -61,7 +61,7 @@ async def test_customer_and_its_endpoint(harness, organization, api):
     customer = await sent_by(harness, create(app, customers, organization.headers(), {"name": "New", "uid": "new"}))
     endpoint = await sent_by(harness, create(app, endpoints, headers, {"url": URL}))
     looks_for_duplicates = api == "native"  # Svix's responses have no warnings.
-    assert (len(customer), len(endpoint)) == (3, 6 if looks_for_duplicates else 5), (customer, endpoint)
+    assert (len(customer), len(endpoint)) == (2, 5 if looks_for_duplicates else 4), (customer, endpoint)
 
 
 async def test_event_is_not_routed_again_after_another_customer_adds_an_endpoint(harness, organization):

@@ -28,7 +28,7 @@ from relay.store.db.calls import Connection, on
 from relay.store.db.database import Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import bump_version
-from relay.store.db.timelines import untracked
+from relay.store.db.timelines import tracked_by_statement, untracked
 
 _MAX_GROUPS = 1_000
 
@@ -88,26 +88,30 @@ class TenantStore:
         is_customer = config.parent is not None
         # A customer without strict schemas takes one statement, which needs no round trips for BEGIN and COMMIT.
         needs_transaction = not is_customer or config.strict_schemas
-        async with self._database.transaction() if needs_transaction else self._database.connection() as connection:
-            if not is_customer:
-                await bump_credentials(connection, credentials_version)
-            with _index_errors():
-                created_at = await on(connection).fetch_value(
-                    "insert_tenant",
-                    tenant=tenant,
-                    config=_json(config),
-                    partition=tenant_partition(tenant),
-                    audit_id=author.entry_id if author else None,
-                    actor=author.actor if author else None,
-                    actor_tenant=author.tenant if author else None,
-                    action=AuditAction.TENANT_CREATE,
-                    details=_json(audit.with_user_name(_audit_details(config), author)),
-                )
-            if created_at is None:
-                raise NoSuchTenant
-            if config.strict_schemas:
-                await on(connection).execute("bump_schemas")
-        return TenantRow(tenant, config, created_at, created_at)
+        borrow = self._database.transaction if needs_transaction else self._database.connection
+        with tracked_by_statement() as tracker:
+            async with borrow() as connection:
+                if not is_customer:
+                    await bump_credentials(connection, credentials_version)
+                with _index_errors():
+                    row = await on(connection).fetch_one(
+                        "insert_tenant",
+                        tenant=tenant,
+                        config=_json(config),
+                        partition=tenant_partition(tenant),
+                        audit_id=author.entry_id if author else None,
+                        actor=author.actor if author else None,
+                        actor_tenant=author.tenant if author else None,
+                        action=AuditAction.TENANT_CREATE,
+                        details=_json(audit.with_user_name(_audit_details(config), author)),
+                        quorum=tracker.quorum,
+                    )
+                if row is None:
+                    raise NoSuchTenant
+                tracker.add(row["timeline"])
+                if config.strict_schemas:
+                    await on(connection).execute("bump_schemas")
+        return TenantRow(tenant, config, row["created_at"], row["created_at"])
 
     async def change(
         self, tenant: str, decide: Callable[[TenantConfig], TenantConfig], *, credentials_version: int | None = None

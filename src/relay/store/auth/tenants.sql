@@ -2,7 +2,7 @@
 -- Idioms (docs/internals/sql.md): unmerged query, index match, split scan, run once.
 
 -- name: insert_tenant
--- parameters: tenant, config json, partition, audit_id or null, actor, actor_tenant, action, details
+-- parameters: tenant, config json, partition, audit_id or null, actor, actor_tenant, action, details, quorum
 -- index: tenants_pkey or tenants_top_level, audit_pkey
 -- Insert a tenant and its audit entry. Return no row if the parent is not an organization. The lock blocks the parent's
 -- removal or conversion until the transaction ends.
@@ -23,7 +23,7 @@ with inserted as (
            '[]', $details::text::jsonb
     from inserted i where $audit_id is not null
 )
-select i.created_at
+select i.created_at, case when $quorum then wal_timeline() else synchronous_epoch() end as timeline
 from inserted i;
 
 -- name: update_tenant

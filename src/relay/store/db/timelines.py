@@ -23,13 +23,17 @@ from relay.store.db.calls import on
 class TimelineTracker:
     """The PostgreSQL timelines seen in a `track_timelines` block. `is_open` becomes false when the block ends.
 
-    `statement` names the query that reads a timeline. `last_session` is the connection on which it last ran.
+    `last_session` is the connection whose timeline was last read.
     """
 
-    statement: str
+    quorum: bool
     timelines: set[int] = field(default_factory=set)
     last_session: object = None
     is_open: bool = True
+
+    def add(self, timeline: int | None) -> None:
+        if self.is_open and timeline is not None:
+            self.timelines.add(timeline)
 
 
 _TRACKER: ContextVar[TimelineTracker | None] = ContextVar("timelines", default=None)
@@ -38,7 +42,7 @@ _TRACKER: ContextVar[TimelineTracker | None] = ContextVar("timelines", default=N
 @contextmanager
 def track_timelines(*, quorum: bool = True) -> Iterator[set[int]]:
     """Collect the timelines of the servers used inside the block, including by tasks that it starts."""
-    tracker = TimelineTracker("read_timeline" if quorum else "read_synchronous_epoch")
+    tracker = TimelineTracker(quorum)
     token = _TRACKER.set(tracker)
     try:
         yield tracker.timelines
@@ -57,6 +61,17 @@ def untracked() -> Iterator[None]:
         _TRACKER.reset(token)
 
 
+@contextmanager
+def tracked_by_statement() -> Iterator[TimelineTracker]:
+    """Save a round trip in a block that writes in one transaction, with a statement that returns its own timeline.
+
+    Pass the tracker's `quorum` to that statement, and `add` the result.
+    """
+    tracker = _TRACKER.get() or TimelineTracker(quorum=False)
+    with untracked():
+        yield tracker
+
+
 def is_tracking_timelines() -> bool:
     return _TRACKER.get() is not None
 
@@ -71,7 +86,5 @@ async def record_timeline(
     """
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open and (pooled or connection is not tracker.last_session):
-        timeline = await on(connection).fetch_value(tracker.statement)
+        tracker.add(await on(connection).fetch_value("read_timeline" if tracker.quorum else "read_synchronous_epoch"))
         tracker.last_session = connection
-        if timeline is not None:
-            tracker.timelines.add(timeline)

@@ -4,7 +4,7 @@
 -- name: insert_endpoint
 -- parameters: id, tenant, config masked as JSON, credential, public_key, secret_id, secret encrypted,
 -- credentials encrypted or null, key_id, key_ids, audit_id or null, actor, actor_tenant, action, subject, details,
--- default_limit, replacing, commit_seconds or null
+-- default_limit, replacing, commit_seconds or null, quorum
 -- index: endpoints_name, tenants_pkey
 -- Insert an endpoint with its secrets, its state and its audit entry. Return no row if the tenant does not exist, and a
 -- null ID if the encryption key is retired. This takes the locks of hold_tenant and then those of insert_secret.
@@ -59,7 +59,8 @@ with owner as materialized (
     from state s where $commit_seconds is not null and (select count(*) from audited) >= 0
 )
 select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health,
-       has_vendor_source(row(m.*)::endpoints), o.endpoint_limit, exists (select from announced) as is_announced
+       has_vendor_source(row(m.*)::endpoints), o.endpoint_limit, exists (select from announced) as is_announced,
+       case when $quorum then wal_timeline() else synchronous_epoch() end as timeline
 from owner o left join inserted m on true;
 
 -- name: require_endpoint_limit

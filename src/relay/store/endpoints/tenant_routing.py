@@ -15,6 +15,7 @@ from relay.domain.endpoints.operational import OperationalEvents
 from relay.domain.endpoints.routing_warnings import MAX_CHECKED, EndpointRouting, SourceRouting, TenantRouting
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
+from relay.store.db.timelines import untracked
 
 _ROW_LIMIT = MAX_CHECKED + 1
 """The extra row reveals that a tenant has more sources or endpoints than a `TenantRouting` checks."""
@@ -60,7 +61,8 @@ class TenantRoutingReader:
 
     async def with_similar_url(self, tenant: str, config: EndpointConfig, limit: int) -> dict[UUID, EndpointRouting]:
         """Return the newest endpoints whose URL differs from that of `config` at most in its credentials."""
-        rows = await self._database.fetch("list_subscribers_with_url", tenant, masked_url(config), limit)
+        with untracked():  # This read only prepares a warning, so it need not record PostgreSQL's timeline.
+            rows = await self._database.fetch("list_subscribers_with_url", tenant, masked_url(config), limit)
         return {row["id"]: _read_endpoint(row) for row in rows}
 
     async def read(self, tenant: str, *, is_organization: bool) -> TenantRouting:
