@@ -27,11 +27,16 @@ TenantUid = Annotated[
 
 
 async def add_uids(client: Client, result: object) -> None:
-    """Set `tenant_uid` throughout a result. This takes one query, or none if it names no customer."""
+    """Set `tenant_uid` throughout a result. This takes at most one query."""
     if client.caller.is_customer_itself or client.caller.portal is not None:
         return
     records = list(_records(result))
     if not records:
+        return
+    named = client.caller.customer  # Its uid is set if the request used it.
+    if named is not None and named.uid is not None and all(record.tenant == named.id for record in records):
+        for record in records:
+            record.tenant_uid = named.uid
         return
     with store_errors():
         credentials = await client.deps.authenticator.credential_cache.cached()
