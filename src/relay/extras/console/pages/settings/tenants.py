@@ -8,10 +8,10 @@ An operator sees all tenants, and an organization sees its customers.
 from __future__ import annotations
 
 import json
-from dataclasses import replace
 from typing import NamedTuple
 from urllib.parse import urlencode
 
+from msgspec import structs
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -45,7 +45,7 @@ _JSON_FIELDS = ("metadata", "endpoint_defaults")
 
 def _client(visit: PageVisit) -> Client:
     """Return a client that selects no organization, because an operator chooses among all tenants here."""
-    return replace(visit.own_client, selected_tenant=None)
+    return structs.replace(visit.own_client, selected_tenant=None)
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
