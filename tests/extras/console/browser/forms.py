@@ -57,6 +57,12 @@ FORMS = (
     Form("/console/events", having="until", wrong=BACKWARDS, button="Apply"),
     Form("/console/export", wrong=BACKWARDS),
     Form("/console/dead-letters", wrong=BACKWARDS),
+    Form(
+        "/console/customers/dead-letters",
+        "/console/customers/dead-letters?type=a",
+        wrong=BACKWARDS,
+        user="organization",
+    ),
     Form("/console/dead-letters/discard", wrong=OTHER_SESSION),
     Form("/console/erasures", wrong={"subject": "x" * 299}),
     Form("/console/recoveries", wrong={"hours": "", **FUTURE}),

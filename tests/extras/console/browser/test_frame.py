@@ -179,15 +179,11 @@ async def test_not_found_page_links_to_overview(visitor: Visitor) -> None:
 @pytest.mark.slow
 async def test_double_click_does_not_lose_rotated_secret(visitor: Visitor) -> None:
     _, page = await visitor.open_page(f"/console/endpoints/{visitor.relay.endpoints['search-index']}/rotate")
-    prevented = await page.locator("main form button").evaluate("""(button) => {
-      const heldBack = [];
-      window.addEventListener("submit", (event) => heldBack.push(event.defaultPrevented));
-      button.click();
-      button.click();
-      return heldBack;
-    }""")
-    assert prevented == [False, True]
+    methods = []
+    page.on("request", lambda request: methods.append(request.method))
+    await page.locator("main form button").evaluate("(button) => { button.click(); button.click(); }")
     await expect(page.locator("#secret")).to_have_value(re.compile("^whsec_"))
+    assert methods.count("POST") == 1
 
 
 @pytest.mark.slow
