@@ -13,6 +13,7 @@ from contextlib import AsyncExitStack, contextmanager
 from uuid import UUID
 
 from relay.store.db import statements
+from relay.store.db.calls import Connection
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.claims import ClaimStore
@@ -31,7 +32,7 @@ async def warm_up_gateway(appends: Database, *, connections: int = 1, leases: bo
         async with AsyncExitStack() as borrowed:
             for _ in range(connections):
                 connection = await borrowed.enter_async_context(appends.transaction())
-                await connection.prepare(statements.text("append_events"), name="")
+                await _prepare(connection, "append_events")
                 for name in fast_paths:  # Only a run plans a statement. Without a current version, it writes nothing.
                     nulls = dict.fromkeys(statements.load()[name].parameter_names)
                     await connection.fetch(*statements.bind(name, **nulls))
@@ -40,7 +41,8 @@ async def warm_up_gateway(appends: Database, *, connections: int = 1, leases: bo
 async def warm_up_dispatcher(claims: Database, records: Database) -> None:
     with _log_failure():
         await ClaimStore(claims, DEFAULT_LIMITS).claim([], batch=1, token=UUID(int=0), lease_seconds=0.0)
-        await _prepare(records, "destinations", "record_successes")
+        async with records.transaction() as connection:
+            await _prepare(connection, "destinations", "record_successes")
 
 
 @contextmanager
@@ -51,12 +53,10 @@ def _log_failure() -> Iterator[None]:
         logger.warning("warm_up_failed", extra={"fields": {"detail": str(error)}})
 
 
-async def _prepare(database: Database, *names: str) -> None:
-    """Prepare statements on the connection that the pool lends next.
+async def _prepare(connection: Connection, *names: str) -> None:
+    """Prepare statements. Call it in a transaction, or else the idle connection would keep their table locks.
 
     They are unnamed, so that a connection pooler such as PgBouncer does not keep them.
     """
-    # Preparing takes table locks. Without a commit, the idle connection would keep them.
-    async with database.transaction() as connection:
-        for name in names:
-            await connection.prepare(statements.text(name), name="")
+    for name in names:
+        await connection.prepare(statements.text(name), name="")
