@@ -16,6 +16,7 @@ BREAKS = {
         "command_output: relay events show {skipped_receipt}* $.reason*",
         "command_output: relay events list --status not_sent --type skipped* $*.reason*",
     ],
+    "`RELAY_HTTP_POOL`": ["settings: RELAY_HTTP_POOL default"],
     "`skipped_while_disabled`": ["openapi: * enum skipped_while_disabled"],
     "`skipped_endpoint`": [
         "openapi: * $.skipped_endpoint*",

@@ -15,7 +15,7 @@ async def test_entry_is_created_replaced_and_removed(harness):
     path = f"{PATH}/orders/create"
     created = await harness.send("PUT", path, ENTRY)
     shown = {"type": "orders/create", "newest": None, "versions": [], **ENTRY}
-    shown |= {"payload_schema": None, "deprecated": False, "feature_flags": []}
+    shown |= {"payload_schema": None, "deprecated": False, "feature_flags": [], "channels": {}}
     assert (created.status, created.json()) == (201, shown)
     assert (await harness.get(path)).json() == shown
     replaced = await harness.send("PUT", path, {"archived": True})

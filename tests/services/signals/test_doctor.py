@@ -179,6 +179,7 @@ async def test_database_finds_the_failures_beyond_its_limits(harness, organizati
     monkeypatch.setattr(documents, "MAX_PAGES", 1)
     monkeypatch.setattr(deliveries, "_SIGNALS_SECONDS", 0)
     await harness.sql("update endpoints set status = 'paused' where tenant = 'acct_plain'")
+    await harness.sql("update deliveries set discarded_at = now() where tenant = 'acct_plain'")
     first, *_ = (await InProcessDocuments(harness.database, read({}), None).tenants()).items
 
     found = await local_doctor(harness.database)

@@ -114,7 +114,8 @@ async def test_dead_letters_are_an_entry_while_they_are_a_problem_and_then_a_not
     assert headings(await local_doctor(harness.database)) == ["dead letters"]
     await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
     findings = await local_doctor(harness.database)
-    assert (headings(findings), [note.check for note in arrange(findings).notes]) == ([], ["dead letters"])
+    assert headings(findings) == [f"endpoint {endpoint['name']}"]
+    assert [note.check for note in arrange(findings).notes] == ["dead letters"]
 
 
 async def test_customers_dead_letters_are_an_entry(harness, organization):

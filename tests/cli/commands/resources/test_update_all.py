@@ -144,7 +144,8 @@ def test_printed_commands_give_old_endpoints_what_new_ones_get(acme):
         for count, command in re.findall(r"(\d+) endpoint.* relay (endpoints update .*)", warnings):
             assert acme.run(f"{command} --yes")[0]["updated"] == int(count), command
         new, updated = acme.add(), acme.on(old)
-        assert {name for name in updated if updated[name] != new[name]} == {"id", "tenant", "created_at", "updated_at"}
+        differing = {name for name in updated if updated[name] != new[name]}
+        assert differing == {"id", "tenant", "tenant_uid", "created_at", "updated_at"}
         acme.on(new, "DELETE")
     assert acme.on(exception)["rate_per_second"] == 3
 
