@@ -15,7 +15,7 @@ def test_sender_connection_limits_match_global_concurrency(concurrency: str) -> 
 @pytest.mark.parametrize(
     ("environment", "open_files", "expected"),
     [
-        ({}, 65_536, 3_072),
+        ({}, 65_536, 2_048),
         ({}, 4_096, 1_024),
         ({}, 1_024, 512),
         ({"RELAY_HTTP_POOL": "5000"}, 65_536, 5_000),

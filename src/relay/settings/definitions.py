@@ -301,7 +301,7 @@ class Settings:
     )
     http_pool: int = setting(
         parsers.integer(0, 16_384),
-        "3072",
+        "2048",
         (
             "Maximum open HTTP connections per dispatcher process, including idle ones. The default is at most two "
             "per MiB of the memory limit. Relay lowers any value to a quarter of the open file limit, but always "
