@@ -100,3 +100,15 @@ def test_undo_counts_the_deliveries_that_it_leaves_out(acme):
     acme.call("PATCH", f"endpoints/{endpoint['id']}", endpoint["tenant"], event_types=["order.*"])
     result, _ = acme.run("events uncancel --since 1h --yes")
     assert (result["count"], result["left_out"]) == (2, 2)
+
+
+def test_table_starts_with_the_most_affected_customer_and_is_summed_up(acme):
+    few, many, some = acme.add(), acme.add(), acme.add()
+    post(acme, few, 1)
+    post(acme, many, 1, 2, 3)
+    post(acme, some, 1, 2)
+
+    for command in ("cancel --dry-run", "cancel --yes", "uncancel --dry-run"):
+        done = acme.shell.run("events", *command.split(), "--since", "1h", "--text")
+        assert re.findall(r"acct_\w+", done.stdout.decode()) == [many["tenant"], some["tenant"], few["tenant"]]
+        assert "All deliveries: 0 arrived, 0 maybe, 6 not arrived." in done.stderr.decode()

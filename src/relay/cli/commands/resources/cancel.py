@@ -173,17 +173,23 @@ def _describe(streams: Streams, events: list[ReceiptShown]) -> None:
 
 
 def _show_arrivals(relay: ApiClient, streams: Streams, deliveries: list[Arrival]) -> None:
-    """Print each customer's number of deliveries that arrived, may have arrived and did not."""
+    """Print each customer's number of deliveries that arrived, may have arrived and did not, highest first."""
     counts: dict[str, Counter[str]] = defaultdict(Counter)
     for delivery in deliveries:
         counts[delivery["tenant"]][delivery["arrived"]] += 1
     samples = list({delivery["tenant"]: delivery for delivery in deliveries}.values())
     columns = tenant_columns(relay, streams, samples) or {"tenant": _uid_or_id}
+    samples.sort(key=lambda sample: (_arrival_cells(counts[sample["tenant"]]), sample["tenant"]), reverse=True)
     rows = []
     for sample in samples:
-        arrived = counts[sample["tenant"]]
-        rows.append([*(column(sample) for column in columns.values()), arrived["yes"], arrived["maybe"], arrived["no"]])
+        rows.append([*(column(sample) for column in columns.values()), *_arrival_cells(counts[sample["tenant"]])])
     show(streams, table([*columns, "arrived", "maybe", "not arrived"], rows, shorten=("customer",), ids=("tenant",)))
+    total = Counter(delivery["arrived"] for delivery in deliveries)
+    streams.note(f"All deliveries: {total['yes']:,} arrived, {total['maybe']:,} maybe, {total['no']:,} not arrived.")
+
+
+def _arrival_cells(counts: Counter[str]) -> list[int]:
+    return [counts["yes"], counts["maybe"], counts["no"]]
 
 
 def _uid_or_id(delivery: Arrival) -> str:
