@@ -135,8 +135,19 @@ async def create_erasure(ctx: Context, new: ErasureNew, tenant: str | None = Non
 @command(on_full_disk=True)
 async def finish_erasure(ctx: Context, erasure_id: UUID) -> None:
     """Discard the deliveries that an erasure waits for. Repeating the call changes nothing."""
-    await get_erasure(ctx.client, erasure_id)
+    if not await may_finish_erasure(ctx.client, await get_erasure(ctx.client, erasure_id)):
+        raise reject(ErrorCode.SCOPE_MISSING, "This erasure covers other tenants, so only an operator can finish it.")
     _count_closed(ctx, await ctx.deps.store(ErasureStore).finish_now(ctx.tenant, erasure_id, ctx.author))
+
+
+@query()
+async def may_finish_erasure(ctx: Context, erasure: ErasureShown) -> bool:
+    """Return whether the caller reaches all that an erasure covers. An operator can start a wider one in any tenant."""
+    if ctx.is_operator:
+        return True
+    if erasure.covers == ALL_TENANTS:
+        return False
+    return await _find_reachable_tenant(ctx, erasure.covers.removesuffix(f"/{ALL_TENANTS}")) is not None
 
 
 @query(Scope.ADMIN)
@@ -179,14 +190,16 @@ async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
 
 async def _covered_tenants(ctx: Context, tenant: str | None) -> str | AllTenants:
     if tenant and tenant != ALL_TENANTS:  # An erasure in a mistyped tenant would report `done`.
-        tenant = await _existing_tenant(ctx, tenant)
+        tenant = await _find_reachable_tenant(ctx, tenant)
+        if tenant is None:
+            raise not_found("tenant")
     return await ctx.resolve_tenants(tenant or None)
 
 
-async def _existing_tenant(ctx: Context, reference: str) -> str:
+async def _find_reachable_tenant(ctx: Context, reference: str) -> str | None:
     found = await ctx.tenants.get(reference, ctx.caller.organization) if is_reference(reference) else None
     if found is None or not covers_tenant(ctx.widest_scope, found.id, found.config.parent):
-        raise not_found("tenant")
+        return None
     return found.id
 
 

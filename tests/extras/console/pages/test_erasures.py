@@ -4,6 +4,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 
 CONFIRMED = {"confirmed": "yes"}
@@ -117,3 +118,26 @@ async def test_waiting_erasure_is_shown_on_its_events_and_can_finish_now(harness
     assert "data-erased" in (await browser.get(covered)).markup
     assert "data-erased" not in (await browser.get(later)).markup
     assert len(await harness.relay.sql("select from audit where action = 'erasure.finish'")) == 1
+
+
+@pytest.mark.parametrize(
+    ("covers", "may_finish"), [("*", False), ("acct_other", False), ("acct_org", True), ("customer", True)]
+)
+async def test_admin_finishes_an_operators_erasure_only_within_its_own_reach(harness, covers, may_finish):
+    relay = harness.relay
+    for tenant in ("acct_other", "acct_org"):
+        organization = await create_organization(relay, tenant, ("ada",))
+        for customer in (None, "ada"):
+            organization.act_in(customer)
+            await relay.create(delay_seconds=3600)
+            await relay.post_event(Relay_Subject="grace")
+    relay.default_headers[:] = [bearer((await relay.credentials.key("operator", tenant="acct_org")).secret)]
+    covers = organization.customers["ada"] if covers == "customer" else covers
+    started = await relay.send("POST", f"/v1/erasures?tenant={covers}", {"subject": "grace"})
+    path = f"/console/erasures/{started.json()['id']}"
+    browser = harness.browser()
+    await browser.sign_in(organization.secret)
+
+    assert (f"{path}/finish" in (await browser.get(path)).values("action")) == may_finish
+    assert (await browser.post(f"{path}/finish")).status == (303 if may_finish else 403)
+    assert await relay.count("deliveries where discarded_at is not null") == may_finish

@@ -74,9 +74,13 @@ async def show_erasure(visit: PageVisit) -> Response:
     found = await erasure.get_erasure(visit.client, visit.path_id(ids.ERASURE))
     caller = visit.client.caller
     omits_customers = caller.is_organization and found.covers == caller.tenant
-    stakes = at_stake(EraseSubject(waits=False))
     return visit.page(
-        "erasures/progress.html", title="Erasure", erasure=found, omits_customers=omits_customers, stakes=stakes
+        "erasures/progress.html",
+        title="Erasure",
+        erasure=found,
+        omits_customers=omits_customers,
+        may_finish=visit.may_change and await erasure.may_finish_erasure(visit.client, found),
+        stakes=at_stake(EraseSubject(waits=False)),
     )
 
 
