@@ -17,6 +17,11 @@ async def succeed(harness, claimed=None):
     await _record(harness, claimed, DeliveryTransition.ACK, OutcomeClass.SUCCESS)
 
 
+async def receive(harness, claimed=None):
+    """Record a 2xx from an endpoint that must still send an explicit ack."""
+    await _record(harness, claimed, DeliveryTransition.RECEIVE, OutcomeClass.SUCCESS)
+
+
 async def fail(harness, claimed=None, status_code=408):
     """Record a failure that is retried immediately and does not open the circuit breaker."""
     await _record(harness, claimed, DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=status_code)

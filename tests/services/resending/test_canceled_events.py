@@ -14,7 +14,7 @@ from tests.services.resending.replays import replay
 from tests.services.scheduling.waiting import act, path
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
-from tests.support.failing import exhaust, fail, succeed
+from tests.support.failing import exhaust, fail, receive, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 
@@ -119,7 +119,7 @@ async def test_correction_waits_for_a_request_in_flight(harness, case, respond, 
     [
         (succeed, "response", "delivered", "delivered"),
         (fail, "response", "pending", None),
-        (succeed, "explicit", "pending", None),
+        (receive, "explicit", "pending", None),
     ],
 )
 async def test_undo_repeats_no_request_that_succeeded_in_flight(harness, case, respond, ack, state, outcome):
@@ -133,6 +133,30 @@ async def test_undo_repeats_no_request_that_succeeded_in_flight(harness, case, r
 
     assert await states(harness) == [state]
     assert (await harness.get(f"/v1/receipts/{events[0]['receipt_id']}")).json()["outcome"] == outcome
+
+
+async def test_arrival_in_flight_outlasts_its_attempt_and_the_endpoints_ack_mode(harness, case):
+    event = await case.start()
+    in_flight = await harness.claim()
+    await change(harness, "cancel", event)
+    await succeed(harness, in_flight)
+
+    await harness.sql("delete from delivery_attempts")
+    await case.call("PATCH", f"{ENDPOINTS}/{case.endpoint['id']}", {"ack": "explicit"})
+
+    assert await states(harness) == ["delivered"]
+    assert arrived(await change(harness, "cancel", event, dry_run=True)) == ["yes"]
+    await change(harness, "uncancel", event)
+    assert not await claim(harness)
+
+
+async def test_response_that_races_a_cancellation_reads_as_delivered(harness, case):
+    await harness.create()
+    for _ in range(20):
+        event = await harness.post_event()
+        in_flight = await harness.claim()
+        await asyncio.gather(change(harness, "cancel", event), succeed(harness, in_flight))
+    assert set(await states(harness)) == {"delivered"}
 
 
 async def test_restored_dead_letter_blocks_its_key_again(harness, case):

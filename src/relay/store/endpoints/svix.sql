@@ -67,7 +67,7 @@ cross join lateral (
        and d0.id < $before_delivery
      order by d0.endpoint_id desc, d0.id desc limit $max_per_status)
     union all
-    (select d0.id, d0.tenant, d0.attempts, d0.journal_day, d0.canceled_at is not null and not succeeded_in_flight(d0),
+    (select d0.id, d0.tenant, d0.attempts, d0.journal_day, d0.canceled_at is not null,
             d0.attempts = 1 and not may_have_failed(d0.last_error, d0.acked_token, d0.dead_at, d0.due_at, d0.claimed_at)
      from deliveries d0
      where s.status = 'delivered' and d0.status = 'delivered' and d0.endpoint_id = any (array[$endpoint])

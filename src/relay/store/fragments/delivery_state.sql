@@ -1,7 +1,5 @@
--- A delivery's state, `scheduled_for`, place in the queue and time of acknowledgment. Like history_omitted, these are
--- not in shown_deliveries.
-(select (delivery_state(d0), d0.scheduled_for, d0.status = 'pending' and is_behind_backlog(d0.endpoint_id, d0.due_at),
-         case when d0.canceled_at is null then d0.acked_at else acknowledged_at(d0) end)
+-- A delivery's state, `scheduled_for` and place in the queue. Like history_omitted, these are not in shown_deliveries.
+(select (delivery_state(d0), d0.scheduled_for, d0.status = 'pending' and is_behind_backlog(d0.endpoint_id, d0.due_at))
  from deliveries d0 where d0.id = d.id) as state_and_schedule,
 -- The receipt's outcome and cancellation, which say why a discarded delivery was given up.
 (select (r0.outcome::text, r0.canceled_at is not null) from receipts r0

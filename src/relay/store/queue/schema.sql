@@ -19,6 +19,7 @@
 --           where the retry policy starts over. Relay does this itself when an explicit ack is overdue.
 -- Cancel    A user can cancel only a `pending` delivery. It is then not sent. It is stored as `delivered`, and its
 --           `canceled_at` tells it from a success. Canceling its whole event also ends a lease: see `end_deliveries`.
+--           If that request then succeeds, recording it clears `canceled_at`.
 -- Replace   At a `latest_only` endpoint, the sequencer cancels a delivery in favor of a later event of its `series`,
 --           and sets `replaced_by`. This happens when a `pending` delivery is first in its ordering key, and its
 --           planned wait or the later event's is over. The newest event whose `deliver_at` has passed then replaces

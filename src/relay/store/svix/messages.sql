@@ -86,7 +86,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
              ) a
              where j.tenant = $tenant and j.type <> 'relay.notice' and ($types::text[] is null or j.type = any ($types))
                and (s.status <> 'delivered' or (
-                   select case when c.canceled_at is null or succeeded_in_flight(c) then 'delivered' else 'canceled' end
+                   select case when c.canceled_at is null then 'delivered' else 'canceled' end
                    from deliveries c where c.id = s.id) = any ($statuses))
                and ($channel::text is null or $channel = any (j.channels))
                and ($tag::text is null or has_tag(j.forwarded, $tag))
@@ -99,7 +99,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 -- too. With an endpoint, also return the state of the delivery to it.
 select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags, m.deliver_at,
        case when $max_payload_bytes::bigint is not null then m.payload end as payload,
-       case when d.is_canceled then 'canceled' else d.status::text end as status,
+       case when d.canceled_at is null then d.status::text else 'canceled' end as status,
        after_rate_limit($endpoint::uuid, planned_attempt(d.status, d.due_at, d.scheduled_for)) as next_attempt
 from (
     select w.ordinal, w.id, r.deliver_at, j.*, count(*) over () as found,
@@ -115,8 +115,7 @@ from (
     ) j
 ) m
 left join lateral (
-    select d0.status, d0.due_at, d0.scheduled_for, d0.canceled_at is not null and not succeeded_in_flight(d0) as is_canceled
-    from deliveries d0
+    select d0.status, d0.due_at, d0.scheduled_for, d0.canceled_at from deliveries d0
     where $endpoint::uuid is not null
       and d0.id between first_delivery_id(m.id) and last_delivery_id(m.id)
       and d0.receipt_id = m.id and d0.endpoint_id is not distinct from $endpoint

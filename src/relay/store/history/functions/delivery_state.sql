@@ -6,11 +6,10 @@ create or replace function is_canceled(p_runs jsonb, p_generation integer) retur
 $$;
 
 -- Return a delivery's state, as users see it. This is its only derivation. DeliveryState describes the values.
--- A cancellation cannot stop a request in flight, so the delivery is `delivered` if that request succeeds.
 create or replace function delivery_state(d deliveries) returns text language sql stable as $$
     select case when d.status = 'void' then null
                 when d.replaced_by is not null then 'replaced'
-                when d.canceled_at is not null and not succeeded_in_flight(d) then 'canceled'
+                when d.canceled_at is not null then 'canceled'
                 when d.status = 'delivered' and is_canceled(d.script_runs, d.generation) then 'canceled'
                 when d.status = 'delivered' then 'delivered'
                 when d.discarded_at is not null then 'discarded'

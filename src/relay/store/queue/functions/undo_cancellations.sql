@@ -1,25 +1,3 @@
--- Return whether a canceled delivery had a request in flight that then succeeded, so that it was not stopped.
--- Idioms (docs/internals/sql.md): unmerged query.
-create or replace function succeeded_in_flight(d deliveries) returns boolean language plpgsql stable as $$ begin
-    return d.acked_token is not null
-       and d.canceled_at is not null
-       and (select e.ack = 'response' from endpoints e where e.id = d.endpoint_id)
-       and exists (select from delivery_attempts a
-                   where a.delivery_id = d.id and a.lease_token = d.acked_token and a.generation = d.generation
-                     and a.outcome_class = 'success'
-                   offset 0);
-end $$;
-
--- Return `acked_at`, or the end of the request that succeeded in flight. There, `acked_at` is the cancellation's time.
-create or replace function acknowledged_at(d deliveries) returns timestamptz language plpgsql stable as $$ begin
-    if not succeeded_in_flight(d) then
-        return d.acked_at;
-    end if;
-    return (select a.at + coalesce(a.total_ms, 0) * interval '1 millisecond' from delivery_attempts a
-            where a.delivery_id = d.id and a.lease_token = d.acked_token and a.outcome_class = 'success'
-            limit 1);
-end $$;
-
 -- Remove the marks of locked, canceled events, and put back the dead letters that the cancellation discarded.
 --
 -- Return the deliveries that it stopped, which the caller restarts. Nothing comes back for an event that is erased or
@@ -48,13 +26,6 @@ begin
               and d.id <> all (p_left_out)
               and (select e.removed_at is null from endpoints e where e.id = d.endpoint_id));
 
-        -- Naming `status` runs keep_order.
-        update deliveries d set canceled_at = null, status = 'delivered', acked_at = acknowledged_at(d)
-        where d.id = any (ended) and succeeded_in_flight(d);
-        if found then
-            update receipts r set outcome = outcome_after_acks(r, r.acked, r.discarded) where r.id = event.id;
-            insert into stale_hours (hour) values (hour_in_id(event.id)) on conflict do nothing;
-        end if;
         stopped := stopped || array(select d.id from deliveries d where d.id = any (ended) and d.canceled_at is not null);
 
         -- A dead letter gets its ordering key back. The keep_order trigger removes that again unless it blocks the key.

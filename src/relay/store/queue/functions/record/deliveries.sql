@@ -1,6 +1,36 @@
 -- The steps of record_attempts that write deliveries, their attempts and their receipts.
 -- Idioms (docs/internals/sql.md): unmerged query, batch lookup.
 
+-- Mark locked deliveries as delivered if their requests succeeded after their events were canceled.
+--
+-- A cancellation cannot stop a request in flight. It has already counted the delivery in its receipt's `acked`.
+create or replace function deliver_despite_cancellation(p_preacked finished_attempt[], p_leased finished_attempt[])
+returns void language plpgsql as $$
+declare
+    receipt_ids uuid[];
+begin
+    with arrived as (
+        -- Naming `status` runs keep_order.
+        update deliveries d set status = 'delivered', acked_at = now(), canceled_at = null
+        from unnest(p_preacked) a
+        where d.id = a.delivery_id and d.acked_token = a.lease_token and d.generation = a.generation
+          and a.transition = 'ack' and d.canceled_at is not null
+          -- This keeps the plan from reading the whole index.
+          and d.id = any (array(select p.delivery_id from unnest(p_preacked) p))
+        returning d.receipt_id
+    )
+    select array(select x.receipt_id from arrived x) into receipt_ids;
+    if receipt_ids = '{}' then
+        return;
+    end if;
+    -- The next steps lock the leased deliveries' receipts, so lock all of them in order now.
+    perform from receipts r where r.id = any (receipt_ids || array(select a.receipt_id from unnest(p_leased) a))
+    order by r.id for no key update;
+    update receipts r set outcome = outcome_after_acks(r, r.acked, r.discarded) where r.id = any (receipt_ids);
+    insert into stale_hours (hour) select distinct hour_in_id(x.id) from unnest(receipt_ids) as x (id) order by 1
+    on conflict do nothing;
+end $$;
+
 -- End the leases of locked deliveries and apply their transitions. Return the receipt id of each ack.
 create or replace function transition_deliveries(p_leased finished_attempt[]) returns uuid[] language plpgsql as $$
 declare

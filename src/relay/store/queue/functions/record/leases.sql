@@ -2,7 +2,7 @@
 --
 --   group     the delivery                            moves delivery  stored as  breaker, holds  health
 --   leased    still has the attempt's lease token     yes             on time    yes             yes
---   preacked  was acked explicitly during the send    no              on time    yes             no
+--   preacked  was acked or canceled during the send   if canceled     on time    yes             no
 --   stale     has another lease token, or none        no              late       no              no
 --
 -- On a full disk, store_attempts omits most attempts, including the late ones.
@@ -10,19 +10,19 @@
 -- The attempts of a repeated call are stale too, because the first call ended their leases.
 -- Idioms (docs/internals/sql.md): unmerged query.
 
--- Divide attempts into the three groups, each in the batch's order, and lock the leased deliveries.
+-- Divide attempts into the three groups, each in the batch's order, and lock the leased and preacked deliveries.
 create or replace function check_leases(
     p_attempts finished_attempt[],
     out leased finished_attempt[], out preacked finished_attempt[], out stale finished_attempt[]
 ) language plpgsql as $$
 declare
-    locked integer[];
+    still_leased integer[];
 begin
-    locked := array(
-        select a.ordinal from unnest(p_attempts) a
-        join deliveries d on d.id = a.delivery_id and d.lease_token = a.lease_token
-        order by d.id for no key update of d);
-    if cardinality(locked) = cardinality(p_attempts) then
+    still_leased := array_remove(array(
+        select case when d.lease_token = a.lease_token then a.ordinal end from unnest(p_attempts) a
+        join deliveries d on d.id = a.delivery_id and coalesce(d.lease_token, d.acked_token) = a.lease_token
+        order by d.id for no key update of d), null);
+    if cardinality(still_leased) = cardinality(p_attempts) then
         leased := p_attempts;
         preacked := '{}';
         stale := '{}';
@@ -36,7 +36,7 @@ begin
     into leased, preacked, stale
     from unnest(p_attempts) a
     cross join lateral (
-        select case when a.ordinal = any (locked) then 'leased'
+        select case when a.ordinal = any (still_leased) then 'leased'
                     when (select d.acked_token from deliveries d where d.id = a.delivery_id) = a.lease_token then 'preacked'
                     else 'stale' end as name
         offset 0

@@ -35,6 +35,9 @@ begin
     checked := check_leases(attempts);
 
     -- deliveries.sql
+    if cardinality(checked.preacked) > 0 then
+        perform deliver_despite_cancellation(checked.preacked, checked.leased);
+    end if;
     acked_receipts := transition_deliveries(checked.leased);
     perform store_attempts(checked.leased, checked.preacked, checked.stale);
     closed := closed_by_failed_tests(checked.leased);
