@@ -1,20 +1,25 @@
 """Reword errors for a restricted customer, who must not read a private address or a setting's name. Codes stay.
 
-`UseCase` passes such a caller's results and rejections through this module, so no route or page has to.
+`UseCase` passes such a caller's results and rejections through this module, so no route or page has to. It also hides
+the operator's base URLs of chat platforms from every customer, because a stored attempt can contain one.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import fields, is_dataclass, replace
+from functools import cache
 from ipaddress import ip_address
 from typing import Any, TypeVar, cast
+from urllib.parse import urlsplit
 
 from pydantic import BaseModel
 
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import MASK
+from relay.transports.interface import Platforms
+from relay.transports.registry import CHAT_TRANSPORTS
 from relay.web.problems import Problem
 
 T = TypeVar("T")
@@ -79,25 +84,54 @@ def customer_problem(problem: Problem) -> Problem:
 
 def customer_result(result: T) -> T:
     """Reword the `ERROR_FIELDS` of a result and of the records in it. Parts without an error are not copied."""
-    return cast("T", _visit(result, is_error=False))
+    return cast("T", _visit(result, customer_text, ERROR_FIELDS))
 
 
-def _visit(value: Any, *, is_error: bool) -> Any:  # noqa: ANN401 - A use case can return any type.
+def without_chat_urls(result: T, platforms: Platforms) -> T:
+    """Replace the operator's base URLs in a result's attempts and errors with those of the platforms themselves."""
+    replacements = _chat_replacements(platforms)
+    if not replacements:
+        return result
+
+    def reword(text: str) -> str:
+        for private, public in replacements:
+            text = private.sub(public, text)
+        return text
+
+    return cast("T", _visit(result, reword, ERROR_FIELDS | {"display_url"}))
+
+
+@cache
+def _chat_replacements(platforms: Platforms) -> list[tuple[re.Pattern[str], str]]:
+    """Return a pattern and its replacement for each base URL that the operator has set, and then for its host."""
+    bases = {chat.base_url(platforms): chat.base_url(Platforms()) for chat in CHAT_TRANSPORTS.values()}
+    urls, hosts = [], []
+    for private in sorted(bases, key=len, reverse=True):  # One base URL can be the start of another.
+        private_host, public_host = urlsplit(private).hostname or "", urlsplit(bases[private]).hostname or ""
+        if private_host != public_host:
+            urls.append((re.compile(rf"^{re.escape(private)}(?=/\S*{re.escape(MASK)})"), bases[private]))
+            # A network error names the host alone. In a URL, it belongs to an HTTP endpoint.
+            hosts.append((re.compile(rf"(?<![\w./-]){re.escape(private_host)}(?![\w-]|\.\w)"), public_host))
+    return urls + hosts
+
+
+def _visit(value: Any, reword: Callable[[str], str], names: frozenset[str], *, is_named: bool = False) -> Any:  # noqa: ANN401 - A use case can return any type.
+    """Apply `reword` to the text in the fields that have these names."""
     if type(value) is str:  # A subclass is an enum, whose values are codes.
-        text = customer_text(value) if is_error else value
+        text = reword(value) if is_named else value
         return value if text == value else text
     changes = {}
     for key, part in _parts(value).items():
-        holds_error = is_error if isinstance(value, list) else _is_error_field(value, key)
-        if (reworded := _visit(part, is_error=holds_error)) is not part:
+        is_part_named = is_named if isinstance(value, list) else _is_named_field(value, key, names)
+        if (reworded := _visit(part, reword, names, is_named=is_part_named)) is not part:
             changes[key] = reworded
     return _copy(value, changes) if changes else value
 
 
-def _is_error_field(record: object, name: object) -> bool:
+def _is_named_field(record: object, name: object, names: frozenset[str]) -> bool:
     if name == "response":  # An attempt that got no response has its error there.
         return not getattr(record, "status_code", None)
-    return name in ERROR_FIELDS and not isinstance(record, dict)
+    return name in names and not isinstance(record, dict)
 
 
 def _parts(value: Any) -> Mapping[Any, object]:  # noqa: ANN401 - As above.

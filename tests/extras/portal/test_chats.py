@@ -3,6 +3,8 @@
 import re
 from dataclasses import replace
 from functools import partial
+from urllib.parse import urlsplit
+from uuid import UUID
 
 import pytest
 from playwright.async_api import expect
@@ -204,3 +206,36 @@ def test_session_never_sees_the_token_of_a_slack_workflow(portal, session):
         assert not [name for name, value in endpoint.items() if "sesame" in str(value)]
     session.call("PATCH", path, {"url": shown["url"], "description": "Deploys"})
     assert portal.customer.call("GET", path)["url"] == url
+
+
+@pytest.mark.parametrize(
+    ("url", "path", "public_url"),
+    [
+        ("slack://T1/B9", "/services/T1/B9/***", "https://hooks.slack.com/services/T1/B9/***"),
+        ("discord://900", "/api/v10/webhooks/900/***?wait=true", "https://discord.com/api/v10/webhooks/900/***"),
+    ],
+)
+async def test_stored_attempt_does_not_show_a_customer_the_operators_base_url(
+    relay, portal, session, platforms, url, path, public_url
+):
+    endpoint = session.call("POST", "/v1/endpoints", {"url": url, "secret": TOKEN})
+    receipt = portal.customer.send("invoice.paid")
+    await session.until(receipt, lambda each: each[endpoint["name"]]["state"] == "delivered", "it is delivered")
+    (delivery,) = session.call("GET", f"/v1/receipts/{receipt}")["deliveries"]
+    host = urlsplit(platforms.url("")).hostname
+    await relay.installation.fetch(
+        "update deliveries set success_url = $2, last_error = $3 where id = $1",
+        UUID(delivery["id"]),
+        platforms.url("") + path,
+        f"connect_failed: {host} refused the connection",
+    )
+    (svix_endpoint,) = session.call("GET", "/api/v1/app/ada/endpoint")["data"]
+    key = portal.customer.call("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]})["secret"]
+
+    native_paths = [f"/v1/deliveries/{delivery['id']}", "/v1/attempts/export"]
+    svix_path = f"/api/v1/app/ada/attempt/endpoint/{svix_endpoint['id']}"
+    for caller, pages in ((session, [*native_paths, svix_path]), (replace(session, admin=key), native_paths)):
+        with caller.api() as client:
+            for page in pages:
+                text = client.get(page).text
+                assert (public_url in text, host in text) == (True, False), (page, text)

@@ -19,6 +19,7 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
 from relay.domain.files.spreadsheet import csv_lines
 from relay.services.context import Context, query
+from relay.services.error_texts import without_chat_urls
 from relay.services.fields import TENANT_HELP, Consumer, FilterText, TimestampInput
 from relay.services.parsing import bad_filter, not_found
 from relay.store.db.filters import UnknownConsumer
@@ -123,7 +124,8 @@ async def _endpoints_named(ctx: Context, scope: str | AllTenants, name: str) -> 
 
 async def _next_page(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]]) -> list[ExportedAttempt] | None:
     with reading_as(customer=ctx.customer_access is not None):  # The download outlasts the use case.
-        return await anext(pages, None)
+        page = await anext(pages, None)
+    return page if ctx.customer_access is None else without_chat_urls(page, ctx.deps.platforms)
 
 
 async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, is_csv: bool) -> AsyncGenerator[bytes]:

@@ -20,6 +20,7 @@ from relay.domain.egress.masking import MASK, mask_tokens, mask_url
 from relay.domain.endpoints.destination import Destination
 from relay.domain.transformations.runs import ScriptRun
 from relay.services.context import Context
+from relay.services.error_texts import without_chat_urls
 from relay.services.receipts.models import PUBLISH, RequestShown
 from relay.services.receipts.outputs import Recomputed, recompute, run_of
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
@@ -62,7 +63,7 @@ async def reconstruct_requests(
             return None
         builder = prepared
         method = str(destination.options.method)
-        url = attempt.display_url or prepared.display_url
+        url = without_chat_urls(attempt, deps.platforms).display_url or prepared.display_url
         run = run_of(delivery, attempt)
         if run:  # A script transformed this attempt's request.
             output = recomputed[run].output if run in recomputed else None
