@@ -46,6 +46,16 @@ async def test_a_rejected_secret_is_not_shown_again(browser):
         assert "sk_live_mistake" not in page.markup
 
 
+async def test_secret_that_never_verified_a_request_is_revoked_by_default(harness, browser):
+    path = await create(browser, "github", secret="wrong")
+    assert 'name="revoke" checked' in (await browser.get(path)).markup
+    await harness.relay.sql(
+        "update sources set last_event = jsonb_build_object('at', now(), 'type', 'push', 'receipt_id', $1::uuid)",
+        uuid4(),
+    )
+    assert 'name="revoke">' in (await browser.get(path)).markup
+
+
 async def test_only_a_rotation_without_revoking_keeps_the_previous_secret(browser):
     path = await create(browser, "github")
     for fields, overlaps in (
