@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from starlette.responses import Response
 
 from relay.extras.console.requests import PageVisit
-from relay.extras.ui.form_wording import error_in_form_words
+from relay.extras.ui.form_wording import error_with_label
 from relay.extras.ui.rendering import as_json
 from relay.services.preview import trial
 from relay.services.preview.models import Impact, Previewed
@@ -97,5 +97,4 @@ def _describe(problem: Problem) -> str:
     errors: Any = problem.extra.get("errors")
     if not errors:
         return problem.detail
-    field_name, detail = errors[0]["pointer"].removeprefix("/"), error_in_form_words(errors[0]["detail"])
-    return ": ".join(part for part in (field_name, detail) if part)
+    return error_with_label(errors[0]["pointer"], errors[0]["detail"])

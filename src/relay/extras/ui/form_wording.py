@@ -90,6 +90,15 @@ def error_in_form_words(message: str, field: str = "") -> str:
     return _with_labels(_BARE_NAME, in_form_words(message))
 
 
+def error_with_label(pointer: str, message: str) -> str:
+    """Reword an error that is shown away from its field, and start it with that field's label if there is one."""
+    field, _, path = pointer.removeprefix("/").partition("/")
+    text = error_in_form_words(message, field)
+    if field == "filter":  # The rest of the pointer leads into the user's own JSON.
+        return f"Filter, at /{path}: {text}" if path else f"Filter: {text}"
+    return f"{_LABELS[field]}: {text}" if field in _LABELS else text
+
+
 def in_form_words(text: str) -> str:
     """Replace the API's `quoted` fields with their labels, and leave out the equivalent command."""
     text = _ASSIGNMENT.sub(_describe_assignment, _CLI_HINT.sub("", text))

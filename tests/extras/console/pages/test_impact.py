@@ -86,6 +86,17 @@ async def test_invalid_input_and_missing_events_are_not_a_pass(browser, path):
         assert (await browser.post(f"{url}/preview", fields)).values("data-impact") == [verdict], fields
 
 
+async def test_unchecked_note_names_no_field_of_the_api(browser, path):
+    await browser.get(SCHEMAS)
+    for fields, start in (
+        ({"filter": "{"}, "Filter: "),
+        ({"filter": '{"data": {"$gte": []}}'}, "Filter, at /data"),
+        ({"event_types": "x" * 300}, "Event types: "),
+    ):
+        (note,) = (await browser.post(f"/console/{path}/preview", fields)).texts('data-impact="unchecked"')
+        assert note.partition(". ")[2].startswith(start), note
+
+
 async def test_a_bug_in_the_preview_is_logged_and_the_change_is_saved(harness, browser, path, monkeypatch, caplog):
     monkeypatch.setattr("relay.extras.console.pages.endpoints.impact.preview_endpoint", lambda *_: 1 / 0)
     await browser.save(f"/console/{path}/filter", await filled(browser, path, "filter", TYPO))
