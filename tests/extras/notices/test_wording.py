@@ -10,7 +10,7 @@ from relay.domain.auth.vendor_sources import RequestCount, SignedRejected
 from relay.domain.notices.changes import Finding, Item, Problem, Report
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.rejections import KeptSummary
-from relay.domain.notices.subjects import MAX_COUNTED, Affected, Backlog, WatchedEndpoint, WatchedSource
+from relay.domain.notices.subjects import MAX_COUNTED, Affected, Backlog, Failure, WatchedEndpoint, WatchedSource
 from relay.domain.notices.widespread import Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.vendors.outcomes import Rejection
@@ -44,6 +44,23 @@ def test_notice_has_the_name_time_counts_command_and_link():
     assert notice.url == f"https://relay.example.com/console/endpoints/{reference}"
     email = TEAM.email(notice)
     assert (email.subject, email.text) == (notice.text.splitlines()[0], f"{notice.text}\n\n{notice.url}\n")
+
+
+def test_notice_offers_no_recovery_for_events_of_a_former_source():
+    dead_letters = replace(letters(10), failure=Failure("invoice.paid", "source_changed"))
+    text = write(TEAM, Kind.DEAD_LETTERS, replace(HEALTHY, dead_letters=dead_letters)).text
+    assert cause("source_changed").operator in text
+    commands = [line.strip() for line in text.splitlines() if line.startswith("  relay ")]
+    assert commands == [f"relay deliveries list --endpoint ep_{HEALTHY.id.hex} --status dead"]
+
+
+def test_customer_is_not_told_to_resend_events_of_a_former_source():
+    def advice(error):
+        dead_letters = replace(letters(10), failure=Failure("invoice.paid", error))
+        text = write(CUSTOMER, Kind.DEAD_LETTERS, replace(HEALTHY, dead_letters=dead_letters)).text
+        return text.partition(cause(error).customer)[2]
+
+    assert advice("http_500") == advice("http_404") != advice("source_changed")
 
 
 @pytest.mark.parametrize(
