@@ -118,3 +118,18 @@ def test_claim_is_divided_among_all_waiting_tenants(tenants, each):
     claimed = scheduler.claim(0, visits=64)
 
     assert (len(claimed), max(claimed.values())) == (min(tenants, 64), each)
+
+
+@pytest.mark.parametrize("freed", [0, 1])
+def test_tenants_that_wait_for_their_own_slots_do_not_shrink_a_claim(freed):
+    def claim_beside(waiting):
+        scheduler = Scheduler()
+        holder = CapacityHolder("acct_down", EndpointStanding.FAILING)
+        scheduler.slots.add(holder, scheduler.slots.free(holder.standing) - freed)
+        for number in range(waiting):
+            scheduler.add(UUID(int=1_000 + number), 0, CapacityHolder(f"acct_down{number}", holder.standing))
+        for number in range(64):
+            scheduler.add(UUID(int=number), 0, CapacityHolder(f"acct_{number}", EndpointStanding.RESPONSIVE))
+        return sum(scheduler.claim(0, visits=64).values())
+
+    assert claim_beside(900) == claim_beside(1) > 64

@@ -105,7 +105,7 @@ class ClaimTurns:
         lines = list(self._eligible(visits, now))
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
         # Leave room for the lines that this claim cannot visit. Parallel requests to one host each need a connection.
-        unvisited = sum(map(len, self._lines.values())) - visits if len(lines) >= visits else 0
+        unvisited = max(0, self._count_contenders() - visits) if len(lines) >= visits else 0
         del lines[visits:]
         max_per_line = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
         planned: list[tuple[EndpointProfile, int]] = []
@@ -138,16 +138,24 @@ class ClaimTurns:
             del self._unreported[endpoint]
         return [endpoint for endpoint in delayed if self._queues.has_capacity(endpoint, before)]
 
+    def _open_groups(self) -> Iterator[tuple[OrderedDict[EndpointProfile, _Line], int]]:
+        """Yield the lines of each group that can take a delivery, with the number of its free slots."""
+        for (standing, is_large), lines in self._lines.items():
+            if lines and (free := self._slots.free(standing)) and (not is_large or self._memory.free(standing)):
+                yield lines, free
+
+    def _count_contenders(self) -> int:
+        """Count the waiting lines, but no more of a group than it has free slots."""
+        return sum(min(len(lines), free) for lines, free in self._open_groups())
+
     def _eligible(self, enough: int, now: float) -> Iterator[_Line]:
         """Yield the lines whose holders have headroom, or are idle (hold no slots).
 
         Lines with idle holders go first in a claim, so the search of a group stops after `enough` of those.
         """
-        for (standing, is_large), lines in self._lines.items():
-            if not lines or not self._slots.free(standing) or (is_large and not self._memory.free(standing)):
-                continue
+        for lines, free in self._open_groups():
             # More idle holders than the group has free slots would waste other groups' visits.
-            idle_wanted = min(enough, self._slots.free(standing))
+            idle_wanted = min(enough, free)
             for profile, line in lines.items():
                 if not self._slots.held(profile.holder):
                     yield line
