@@ -12,11 +12,14 @@ from tests.services.receipts.diagnosis import Case
 from tests.services.resending.recoveries import recover
 from tests.services.resending.replays import replay
 from tests.services.scheduling.waiting import act, path
+from tests.services.sources.management import authenticate, create_source
+from tests.services.sources.rejections import send
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust, fail, receive, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
+from tests.support.vendor_requests import source_fields
 
 
 @pytest.fixture
@@ -398,3 +401,56 @@ async def test_undo_across_customers_takes_as_many_statements_as_in_one(harness,
     assert len(bound) <= len(for_one)
     assert await states(harness) == ["pending"] * len(events)
     assert await harness.count("audit where action = 'receipt.uncancel'") == len(events)
+
+
+async def test_undo_across_customers_follows_each_endpoints_ordering(harness, case, organization):
+    organization.act_in("ada")
+    await harness.create(ordering="key")
+    ordered = await post(harness, "0", "1", "2")
+    organization.act_in("bob")
+    latest = await LatestOnly.create(harness, delay=0)
+    await latest.post("a1", "b1")
+    wrong = [*ordered[:2], *latest.accepted.values()]
+    organization.act_in()
+    await change(harness, "cancel", *wrong)
+    organization.act_in("bob")
+    await latest.post("a2")
+    await release(harness)
+    organization.act_in()
+
+    await change(harness, "uncancel", *wrong)
+
+    sent = await latest.drain()
+    assert [name for name in sent if name.isdigit()] == ["0", "1", "2"]
+    assert sorted(name for name in sent if not name.isdigit()) == ["a2", "b1"]
+
+
+async def test_undo_leaves_out_a_vendors_event_that_is_no_longer_named(harness, case):
+    await authenticate(harness)
+    source = await create_source(harness, **source_fields("github"))
+    endpoint = await harness.create(event_types=["github.*"])
+    assert await send(harness, source, b"{}", event_id="1") == 200
+    (event,) = (await harness.get("/v1/receipts")).json()["data"]
+    await change(harness, "cancel", event)
+    assert (await change(harness, "uncancel", event, dry_run=True))["left_out"] == 0
+    await case.call("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": ["*"]})
+
+    assert (await change(harness, "uncancel", event))["left_out"] == 1
+    assert await states(harness) == ["canceled"]
+
+
+async def test_undo_across_customers_waits_for_an_apply_in_any_of_them(harness, case, organization):
+    events = []
+    for customer in organization.customers:
+        organization.act_in(customer)
+        events.append(await case.start())
+    organization.act_in()
+    await change(harness, "cancel", *events)
+
+    async with harness.database.transaction() as connection:
+        await on(connection).execute("lock_for_apply", max(organization.customers.values()))
+        undoing = asyncio.create_task(change(harness, "uncancel", *events))
+        await until_blocked(harness, undoing)
+        assert not undoing.done()
+
+    assert (await undoing)["count"] == len(events)
