@@ -178,6 +178,10 @@ class CredentialStore:
         rows = await self.database.fetch("list_operator_keys", 2)
         return rows[0]["id"] if len(rows) == 1 else None
 
+    async def has_other_admin_key(self, tenant: str, key_id: UUID) -> bool:
+        """Return whether another active key can manage the tenant."""
+        return bool(await self.database.fetch_value("has_other_admin_key", tenant, key_id))
+
     async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, credentials_version: int) -> None:
         """Revoke a key. Raise `NoSuchKey`, `OperatorKeyProtected` or `LastAdminKey` on failure."""
         async with self.change_transaction(tenant, credentials_version) as connection:
@@ -187,7 +191,8 @@ class CredentialStore:
             if Scope.OPERATOR in key["scopes"] and not by_operator:
                 # A caller cannot revoke a key with more permissions than its own.
                 raise OperatorKeyProtected
-            if ADMIN_SCOPES & set(key["scopes"]) and not await on(connection).fetch_value("has_admin_key", tenant):
+            is_admin = ADMIN_SCOPES & set(key["scopes"])
+            if is_admin and not await on(connection).fetch_value("has_other_admin_key", tenant, key_id):
                 raise LastAdminKey
             await self.audit(connection, tenant, AuditAction.KEY_REVOKE, ids.write(ids.KEY, key_id), key["name"])
 

@@ -155,13 +155,14 @@ update keys k set revoked_at = now()
 where k.tenant = $1 and k.id = $2 and k.revoked_at is null
 returning k.name, k.scopes;
 
--- name: has_admin_key
--- parameters: tenant
+-- name: has_other_admin_key
+-- parameters: tenant, id
 -- index: keys_page
--- Return whether any active key can create keys for the tenant. A customer's keys can be created by its organization.
+-- Return whether another active key can create keys for the tenant. A customer's keys can be created by its organization.
 -- The last check may read every tenant's keys, so the others come first.
 with active as not materialized (
-    select k.tenant, k.scopes from keys k where k.revoked_at is null and (k.expires_at is null or k.expires_at > now())
+    select k.tenant, k.scopes from keys k
+    where k.revoked_at is null and (k.expires_at is null or k.expires_at > now()) and k.id <> $2
 )
 select exists (select from tenants t where t.id = $1 and t.kind = 'customer')
     or exists (select from active k where k.tenant = $1 and 'admin' = any (k.scopes))

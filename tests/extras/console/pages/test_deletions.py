@@ -52,3 +52,18 @@ async def test_only_the_last_operator_key_has_a_warning(harness):
     await harness.relay.credentials.tenant("acct_other")
     await harness.relay.credentials.key("operator", tenant="acct_other")
     assert "last_operator" not in (await browser.get(f"{SETTINGS}/keys")).values("data-stake")
+
+
+async def test_key_that_cannot_be_revoked_has_no_button(harness):
+    browser = harness.browser()
+    operator = await harness.relay.credentials.key("operator", name="only")
+    await browser.sign_in(operator.secret)
+    await harness.relay.credentials.tenant("acct_other")
+    await harness.relay.credentials.key("admin", tenant="acct_other")
+    revoke = f"{SETTINGS}/keys/key_{operator.id.hex}/revoke"
+    page = await browser.get(f"{SETTINGS}/keys")
+    assert (page.values("data-last-admin"), revoke in page.values("action")) == (["only"], False)
+
+    await harness.relay.credentials.key("operator", tenant="acct_other", name="second")
+    page = await browser.get(f"{SETTINGS}/keys")
+    assert (page.values("data-last-admin"), revoke in page.values("action")) == ([], True)

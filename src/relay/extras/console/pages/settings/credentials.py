@@ -68,6 +68,7 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         expired={key.id for key in result.data if key.expires_at and datetime.fromisoformat(key.expires_at) <= now},
         own=callers_key,
         stakes=stakes,
+        last_admin=await keys.find_last_admin_key(visit.client, result.data),
         links=listing.links(result.next_cursor),
         scopes=scopes,
         form=visit.form,
