@@ -90,3 +90,14 @@ async def test_a_schemas_impact_is_in_view_on_a_phone(visitor, tenant, axe_scrip
     await expect(page.locator("[data-finding=rejected] summary")).to_be_in_viewport(ratio=1)
     await assert_fits_viewport(page)
     await assert_accessible(page, axe_script)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("device", [{}, PHONE], ids=["desktop", "phone"])
+async def test_tried_filter_shows_its_result_in_view(visitor, tenant, path, device):
+    _, page = await visitor.open_page(f"/console/{path}/filter", device, key=tenant.admin)
+    await page.fill("#filter", TYPO)
+    await page.get_by_role("button", name="Try on recent events").click()
+    await expect(page.locator("[data-matched]")).to_be_in_viewport(ratio=0.9)
+    await expect(page.locator("[data-matched]")).to_be_focused()
+    await expect(page.locator("[data-impact=harmful]")).to_be_in_viewport()
