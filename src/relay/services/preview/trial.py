@@ -17,6 +17,7 @@ from relay.services.preview.tally import Skipped, Tally
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.journal.samples import SampledEvent
+from relay.wording.impact import UNEVEN_SAMPLE
 
 MAX_EVENTS = 500
 MAX_PARTS = 50
@@ -90,7 +91,7 @@ class Trial:
         take memory that ingest needs.
         """
         if len(events) > self.max_events and len({(event.tenant, event.type) for event in events}) > 1:
-            self.tally.assumptions.append("The sample favors rare types and quiet customers over busy ones.")
+            self.tally.assumptions.append(UNEVEN_SAMPLE)
         events = events[: self.max_events]
         paused_at = self._clock()
         contents: dict[UUID, FilterInput | None] = {}

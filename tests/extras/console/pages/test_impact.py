@@ -140,3 +140,11 @@ async def test_caveat_uses_the_endpoints_label(harness, browser):
     previewed = await browser.post(f"/console/{path}/preview", await filled(browser, path, "filter", TYPO))
     (caveats,) = previewed.texts("data-caveats")
     assert ("Billing" in caveats, endpoint["name"] in caveats) == (True, False)
+
+
+@pytest.mark.parametrize(("more", "expected"), [(0, 0), (600, 1)])
+async def test_preview_says_once_that_a_sample_is_uneven(harness, browser, path, more, expected):
+    for _ in range(more // 100):
+        await harness.relay.send("POST", "/v1/events/batch", [{"type": "invoice.sent", "payload": {}}] * 100)
+    previewed = await browser.post(f"/console/{path}/preview", await filled(browser, path, "filter", TYPO))
+    assert (previewed.values("data-finding"), previewed.text.count("rare types")) == (["removed"], expected)
