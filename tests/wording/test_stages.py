@@ -58,3 +58,14 @@ def test_event_whose_deliveries_were_all_canceled_is_neither_sent_nor_confirmed(
     canceled = delivery(status="delivered", state="canceled", canceled=True, canceled_by="user", replaced_by=None)
     _, _, sent, confirmed = stages(receipt(canceled, state="closed", outcome="delivered"))
     assert (sent.status, confirmed.status) == (StageStatus.STOPPED, StageStatus.AHEAD)
+
+
+def test_event_canceled_in_flight_is_confirmed_at_its_ack() -> None:
+    canceled = receipt(
+        delivery(status="delivered", boundary="B4"),
+        state="closed",
+        outcome="delivered",
+        timeline=[timeline_entry("B4", "closed", 1800.0), timeline_entry("B4", "acked", 9000.0, "ledger")],
+    )
+    *_, confirmed = stages(canceled)
+    assert confirmed.at_ms == 9000.0
