@@ -39,3 +39,10 @@ def test_slack_workflow_stays_a_webhook_and_is_masked(path):
 @pytest.mark.parametrize("path", ["sesame", "triggers/T01/sesame", "actions/T01/42/sesame/", "new/sesame/more"])
 def test_slack_token_is_masked_whatever_the_path(host, path):
     assert "sesame" not in mask_url(f"https://{host}/{path}")
+
+
+@pytest.mark.parametrize(
+    "url", ["https://hooks.slack.com/services/T01/B02", "https://hooks.slack-gov.com/services/T01"]
+)
+def test_error_fits_a_portal_that_carries_another_name(url):
+    assert "Relay" not in SLACK.pasted_url_error(url)

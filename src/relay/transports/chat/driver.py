@@ -186,7 +186,7 @@ class ChatDriver(TransportDriver):
         """Say what to paste if a URL is on the platform's hosts, but is not a webhook that Relay can post to."""
         if self.chat_urls is None or not self.chat_urls.match(url) or self.split_webhook_url(url):
             return None
-        return f"Relay cannot post to this {self.label} URL. Paste one that looks like {self.webhook_example}."
+        return f"This is not a {self.label} webhook URL. Paste one that looks like {self.webhook_example}."
 
     def parse_token(self, text: str) -> str:
         """Return the secret part of a token, or raise `InvalidSecret` with a message that omits the token."""

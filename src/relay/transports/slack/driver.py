@@ -96,7 +96,7 @@ class SlackDriver(ChatDriver):
     def pasted_url_error(self, url: str) -> str | None:
         error = super().pasted_url_error(url)
         if error and _GOVSLACK.match(url):
-            return "Relay does not support GovSlack. It can post only to webhooks on hooks.slack.com."
+            return "GovSlack is not supported. Paste a webhook URL on hooks.slack.com."
         return error
 
     def is_chat_id(self, text: str) -> bool:
