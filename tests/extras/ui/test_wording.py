@@ -54,3 +54,8 @@ def test_exact_duration_can_be_typed_back(seconds, text):
 
 def test_measured_durations_spell_out_hours_and_days():
     assert [format_duration(hours * 3_600_000) for hours in (2.5, 72)] == ["2.5 hours", "3 days"]
+
+
+def test_each_source_of_one_key_has_its_own_choice():
+    sources = ("key:backend", "org:backend", "operator:backend")
+    assert len(set(map(wording.source_choice, sources))) == len(sources)

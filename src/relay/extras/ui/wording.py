@@ -85,6 +85,12 @@ def source_label(source: str) -> str:
     return {"anonymous": "API", "user:console": "Console", "portal:test": "Portal"}.get(source, source)
 
 
+def source_choice(source: str) -> str:
+    """Return a source's label in a menu. One key is a different source in its own tenant and in others."""
+    place = {"org": " for customers", "operator": " as an operator"}.get(source.partition(":")[0], "")
+    return source_label(source) + (place if ":" in source else "")
+
+
 def endpoint_status(endpoint: EndpointShown) -> Status:
     return ENDPOINT_STATUSES[classify_endpoint(endpoint.state, endpoint.failing_since)]
 

@@ -66,7 +66,7 @@ async def filter_menus(visit: PageVisit, listing: ListRequest, rows: Sequence[Ev
     menus = [_status_menu(listing), menu("type", "Type", {name: name for name in types}, await event_type_names(visit))]
     if visit.caller.is_organization or listing.fields["customer"]:
         menus.append(_customer_menu(listing, rows))
-    menus.append(menu("source", "Source", {name: wording.source_label(name) for name in source_names}))
+    menus.append(menu("source", "Source", {name: wording.source_choice(name) for name in source_names}))
     menus.append(menu("consumer", "Endpoint", await _endpoint_labels(visit, listing, rows)))
     if listing.fields["event_id"]:
         menus.append(menu("event_id", "Event ID", {}))
