@@ -382,7 +382,7 @@ async def test_cannot_switch_to_unknown_tenant(
     harness: ConsoleHarness, operator: IssuedCredential, tenant: str
 ) -> None:
     browser = await signed_in(harness, operator)
-    assert (await browser.post(f"{TENANTS}/look", {"tenant": tenant})).status == 403
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": tenant})).status == 404
     assert (await browser.get("/console/")).status == 200
 
 
