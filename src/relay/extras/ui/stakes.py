@@ -58,6 +58,11 @@ class Question:
         return any(stake.code == "excluded" for stake in self.stakes)
 
     @property
+    def omits_choice(self) -> bool:
+        """Whether the user has seen the choice for these values, and submitted the form without making it."""
+        return not self.choice and was_asked(self.form) and "excluded" in self.form[ASKED].split()
+
+    @property
     def is_open(self) -> bool:
         if self.needs_choice and self.choice not in ("send", "cancel"):
             return True
