@@ -162,6 +162,21 @@ async def test_response_that_races_a_cancellation_reads_as_delivered(harness, ca
     assert set(await states(harness)) == {"delivered"}
 
 
+async def test_diagnosis_says_that_a_request_in_flight_may_arrive(harness, case):
+    async def may_have_arrived(event):
+        receipt = (await harness.get(f"/v1/receipts/{event['receipt_id']}")).json()
+        return "may have arrived" in receipt["diagnosis"]["text"]
+
+    sent = await case.start()
+    in_flight = await harness.claim()
+    unsent = await harness.post_event()
+    await change(harness, "cancel", sent, unsent)
+    assert (await may_have_arrived(sent), await may_have_arrived(unsent)) == (True, False)
+
+    await succeed(harness, in_flight)
+    assert not await may_have_arrived(sent)
+
+
 async def test_restored_dead_letter_blocks_its_key_again(harness, case):
     await harness.create(ordering="key", on_dead_letter="block")
     events = await post(harness, "dead", "behind")
