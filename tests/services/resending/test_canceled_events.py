@@ -138,6 +138,19 @@ async def test_undo_repeats_no_request_that_succeeded_in_flight(harness, case, r
     assert (await harness.get(f"/v1/receipts/{events[0]['receipt_id']}")).json()["outcome"] == outcome
 
 
+async def test_undo_repeats_no_success_that_an_earlier_release_left_canceled(harness, case):
+    event = await case.start()
+    in_flight = await harness.claim()
+    await change(harness, "cancel", event)
+    await succeed(harness, in_flight)
+    await harness.sql("update deliveries d set canceled_at = r.canceled_at from receipts r where r.id = d.receipt_id")
+    assert await states(harness) == ["canceled"]
+
+    await change(harness, "uncancel", event)
+
+    assert await states(harness) == ["delivered"]
+
+
 async def test_arrival_in_flight_outlasts_its_attempt_and_the_endpoints_ack_mode(harness, case):
     event = await case.start()
     in_flight = await harness.claim()

@@ -38,6 +38,7 @@ with stopped as materialized (
     ) j
     where d.id = any ((select deliveries_of($1::uuid[]))::uuid[])
       and r.canceled_at in (d.canceled_at, d.discarded_at)
+      and not succeeded_in_flight(d)
       and not is_test_event(j.source)
       and j.erased_at is null
     group by d.endpoint_id

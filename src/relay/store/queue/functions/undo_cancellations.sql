@@ -1,3 +1,16 @@
+-- Return whether a canceled delivery had a request in flight that then succeeded, so that it was not stopped.
+-- Only releases before 0.13.0 left such a delivery canceled: see deliver_despite_cancellation.
+-- Idioms (docs/internals/sql.md): unmerged query.
+create or replace function succeeded_in_flight(d deliveries) returns boolean language plpgsql stable as $$ begin
+    return d.acked_token is not null
+       and d.canceled_at is not null
+       and (select e.ack = 'response' from endpoints e where e.id = d.endpoint_id)
+       and exists (select from delivery_attempts a
+                   where a.delivery_id = d.id and a.lease_token = d.acked_token and a.generation = d.generation
+                     and a.outcome_class = 'success'
+                   offset 0);
+end $$;
+
 -- Remove the marks of locked, canceled events, and put back the dead letters that the cancellation discarded.
 --
 -- Return the deliveries that it stopped, which the caller restarts. Nothing comes back for an event that is erased or
@@ -26,6 +39,13 @@ begin
               and d.id <> all (p_left_out)
               and (select e.removed_at is null from endpoints e where e.id = d.endpoint_id));
 
+        -- Naming `status` runs keep_order.
+        update deliveries d set canceled_at = null, status = 'delivered'
+        where d.id = any (ended) and succeeded_in_flight(d);
+        if found then
+            update receipts r set outcome = outcome_after_acks(r, r.acked, r.discarded) where r.id = event.id;
+            insert into stale_hours (hour) values (hour_in_id(event.id)) on conflict do nothing;
+        end if;
         stopped := stopped || array(select d.id from deliveries d where d.id = any (ended) and d.canceled_at is not null);
 
         -- A dead letter gets its ordering key back. The keep_order trigger removes that again unless it blocks the key.
