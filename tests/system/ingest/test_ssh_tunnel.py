@@ -1,4 +1,8 @@
-"""Follow "Reach a handler behind NAT" with OpenSSH's client. AsyncSSH is the server, because it needs no account."""
+"""Follow "Reach a handler behind NAT" with OpenSSH's client. AsyncSSH is the server, because it needs no account.
+
+With the guide's settings, OpenSSH's server frees the port about two minutes after a silent disconnection. It checks
+only idle connections, which is why the guide warns of a longer delay under steady traffic.
+"""
 
 import asyncio
 import hmac

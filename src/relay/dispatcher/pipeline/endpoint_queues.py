@@ -11,6 +11,8 @@ backlog, has not responded for `SLOW_SECONDS`, or has "trouble": a failure, a 42
 An endpoint is "suspect" if its last attempt failed or it has not responded for a while. Results also update
 the endpoint's `EndpointStanding` (responsive, slow, untested or failing) in the `EndpointDirectory`. Its tenant and its
 standing form its `CapacityHolder`, whose share of the slots it uses.
+
+Each process starts with a window of 4, or 1 if the endpoint is new, is failing or has not responded for ten minutes.
 """
 
 from __future__ import annotations

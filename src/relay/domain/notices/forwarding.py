@@ -1,6 +1,8 @@
 """Choose the notice that an operator's recipient gets about the tenants that have no recipient of their own.
 
 Each tenant is reviewed as if the recipient were its own. Tenants whose notices have the same kind then share one.
+
+That notice has only the tenants' IDs, the kind and a link. A tenant's own recipient gets the details.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
 """List and repeat a webhook's deliveries through GitHub's REST API.
 
 The credential can redirect webhooks, so it goes only to the API's origin. Requests are serial, as GitHub asks.
+
+GitHub hides an organization's webhook from personal tokens if an OAuth app created it, so that app's token is needed.
+An Enterprise Server's private certificate authority comes from `SSL_CERT_FILE`, not from `RELAY_CA_FILE`.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 GitHub accepts a redelivery request with 202, which does not prove that the event reached Relay. A receipt does. If
 receipts cannot identify a webhook's events, a new 2xx in GitHub's list of attempts counts instead. Events that Relay
 already has may then be requested too, and its deduplication drops them.
+
+If two webhooks send the same events to one source, each copy is an event. If they have different owners, each needs
+its own run with `--ignore-receipts`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
 // Replace each large integer with an object that is a double in arithmetic, and keeps its digits in text and JSON.
+// Its `typeof` is "number", unless the script uses BigInts itself. Only such a script can catch the error of `id + 1`.
+// A script with `%` or a bitwise operator must convert before it divides: `Number(nanoseconds) / 1e6`.
 class __Integer extends Number {
   static #byDouble = new Map();
   #exact;

@@ -1,6 +1,7 @@
 // Compare text as Unicode's default collation does: by letters, then by accents, then by case.
 // It knows the order of ASCII, accented Latin letters, Russian letters and common Chinese characters. Others sort by
 // code point. U+F8F0 stands for the accent that tells a ligature from its two letters.
+// A locale with an unknown order gets the English one.
 (() => {
   const SYMBOLS = "_-\u2013\u2014,;:!\u00a1?\u00bf.'\u2018\u2019\"\u201c\u201d\u00ab\u00bb()[]{}@*/\\&#%`^"
     + "\u00b0\u00a9\u00ae+<=>|~$\u00a3\u00a5\u20ac";

@@ -1,4 +1,5 @@
 // Format a date for a locale and a time zone, as Node.js does. If the format is unknown, use the order of ISO 8601.
+// That fallback keeps the requested time zone, and has English names. Styles and `hour12` work only in English.
 (() => {
   const MONTHS = "January February March April May June July August September October November December".split(" ");
   const WEEKDAYS = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday".split(" ");

@@ -1,4 +1,5 @@
 // The engine ignores locales and options. Pass calls that have them to modules that honor them or warn.
+// An invalid locale, currency or time zone throws, as in Node.js. If the script does not catch that, Relay falls back.
 (() => {
   const wrap = (type, method, module) => {
     const native = type.prototype[method];

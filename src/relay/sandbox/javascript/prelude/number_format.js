@@ -1,4 +1,6 @@
 // Format a number or a BigInt for a locale, as Node.js does. If the format is unknown, use a plainer one.
+// The plainer one writes 1.234 as 1.2340, so that it cannot be mistaken for 1234. An unknown currency symbol becomes
+// its code, and an unknown rounding option keeps every digit. `percent` works only in English.
 (() => {
   // Each row has the group separator, the decimal separator, and the fewest digits that are grouped.
   const SEPARATORS = [
