@@ -17,7 +17,15 @@ from relay.cli.spellings import UNLISTED_FLAGS
 _IN_USAGE = {"--json": "[--json]", "--tenant": "[--tenant ID]"}
 """Common options. The page's introduction describes them, and each usage line shows those that apply."""
 
-_MIN_SHARED = 8
+_COMMON_ROWS = {
+    "| `--yes` | Skip the confirmation prompt. |": "[--yes]",
+    "| `--no-customers` | Leave out an organization's customers. |": "[--no-customers]",
+    "| `--limit N` | Maximum number of results. Default: 50. |": "[--limit N]",
+    "| `--all` | List all results. |": "[--all]",
+}
+"""Options that are common only with this meaning. A command that describes one differently keeps its row."""
+
+_MIN_SHARED = 4
 """A command that shares this many options with an earlier one links to that command's table."""
 
 
@@ -47,7 +55,9 @@ def _section(ctx: click.Context, command: click.Command, described_in: dict[str,
     yield from ("```sh", *example_lines(command), "```", "")
     options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
     own = [each for each in options if not {"--help", "--text", *_IN_USAGE} & set(each.opts)]
-    common = [_IN_USAGE[flag] for each in options for flag in each.opts if flag in _IN_USAGE]
+    common = [_COMMON_ROWS[row] for row in map(_row, own) if row in _COMMON_ROWS]
+    common += [_IN_USAGE[flag] for each in options for flag in each.opts if flag in _IN_USAGE]
+    own = [each for each in own if _row(each) not in _COMMON_ROWS]
     arguments = [piece for piece in command.collect_usage_pieces(ctx) if own or piece != command.options_metavar]
     yield from (f"Usage: `{' '.join([ctx.command_path, *arguments, *common])}`", "")
     yield from _options(ctx.command_path, own, described_in)

@@ -168,8 +168,9 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         409,
         "Cannot resend",
         (
-            "The delivery is in flight, its payload was erased, its endpoint was removed, or the endpoint does not "
-            "subscribe to the event's type. See `detail` for the reason."
+            "The delivery is in flight, or its endpoint was removed. Or the event was canceled, is missing, or has "
+            "lost its payload. Or the endpoint cannot get it: its subscription excludes the event, or a test or a "
+            "notice was addressed elsewhere. See `detail` for the reason."
         ),
     ),
     ErrorCode.NOT_WAITING: ErrorKind(

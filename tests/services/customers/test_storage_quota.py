@@ -12,7 +12,11 @@ from tests.services.customers.access import portal_headers, restrict, use_own_ke
 from tests.support.credentials import bearer
 
 MOST_IN_A_DAY = 90_000_000
-"""The figure in docs/reference/limits.md."""
+"""The figure in docs/reference/limits.md.
+
+The test makes changes with incompressible values, and adds up the rows' stored sizes, with 100 bytes for each index
+entry. It scales each result to a full quota, its reserve and a day's refill. WAL and dead rows are not counted.
+"""
 
 CHARGED_IN_A_DAY = 2 * DAILY_BYTES + RESERVE_BYTES
 

@@ -1,7 +1,8 @@
 """Buffer statistics in memory, and write them to the database periodically and at shutdown.
 
 They are commit latencies and counts of attempts and acknowledgments, from which Relay calculates its health reports
-and charts. Counting never waits for the database, and an idle process writes nothing.
+and charts. Counting never waits for the database, and an idle process writes nothing. A killed process loses its
+latest counts.
 """
 
 from __future__ import annotations

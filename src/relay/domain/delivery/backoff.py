@@ -126,7 +126,11 @@ def throttled_delay(policy: RetryPolicy, *, throttles: int, draw: float, retry_a
 
 
 def skipped_seconds(policy: RetryPolicy) -> float:
-    """Return how much of the policy's first delay a throttled first attempt skips."""
+    """Return how much of the policy's first delay a throttled first attempt skips.
+
+    If the early retry fails and counts, the next delay makes up that time. A policy of two attempts has no next delay,
+    so it has no early retry.
+    """
     return max(0.0, _base_delay(policy, 1) - FIRST_THROTTLED_SECONDS)
 
 

@@ -2,6 +2,14 @@
 
 Such events have no delivery, so they need a recovery's `missing_since`. Relay cannot know whether a user left them
 out on purpose, so it only counts them and offers the recovery.
+
+- After a change of subscription, or a resume that follows one, the offer goes back to the endpoint's creation.
+- After resuming an endpoint that was turned off, it goes back to the time at which that happened.
+- After a recovery without a period, it goes back to the first time at which the endpoint was turned off.
+
+It starts after any dismissed events that have no dead letter, and after the last change of channels. Suppose that an
+endpoint moves from `v1` to `v2` on Tuesday, and its filter is fixed on Friday. Monday's events must not arrive again as
+`v2`. For the same reason, a change of channels is no repair.
 """
 
 from __future__ import annotations

@@ -87,7 +87,11 @@ def backtracks(pattern: str) -> bool:
 
 
 def without_rust_syntax(pattern: str) -> str:
-    r"""Rewrite the syntax that the compiler misreads: `[^]]`, `.` under `(?s)`, `(?x)` comments, `\<` and `\>`."""
+    r"""Rewrite the syntax that the compiler misreads: `[^]]`, `.` under `(?s)`, `(?x)` comments, `\<` and `\>`.
+
+    In a pattern that needs Rust's syntax and also has a lookaround, a backreference or `\b`, `.` and `\s` can keep
+    Rust's meaning.
+    """
     if not _RUST_SYNTAX_HINT.search(pattern):
         return pattern
     if not backtracks(pattern):

@@ -2,7 +2,7 @@
 
 A vendor signs each copy again, and any copy may be forged. One stored "rejection" therefore holds the body once, with
 the headers of every later copy (its "repeats"). A retry verifies the copies until one passes. A copy that exceeds the
-limits on repeats starts another rejection.
+limits on repeats starts another rejection. A rejection expires with its latest copy.
 """
 
 from __future__ import annotations

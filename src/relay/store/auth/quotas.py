@@ -2,6 +2,17 @@
 
 All of a customer's sessions and keys share them, as do the jobs that those start. Work is charged before it runs, so
 concurrent work cannot overdraw a quota. A quota refills continuously, so it soon recovers once a leaked key is revoked.
+
+Without publishing, a customer can add this much to the database in a day:
+
+- 90 MB of audit entries, configuration, jobs and test events. Much of it is never freed.
+- About 100 MB of the console's session and form tokens, which are freed after 12 hours.
+- 10 GB of attempts, from 14,000 tests and 40,000 repeated resends with 12 attempts of 15 KB each. A longer retry policy
+  allows more attempts, and a receiver that returns 429 can cause up to 100 more for each delivery.
+- An operational event for each change to an endpoint, if its organization subscribes to them.
+
+A test measures the first figure. The others are calculated from the limits. Free resends are limited per event instead
+of per day: with 50 endpoints and 10 deleted ones, a customer can send an event four times to each, or 240 times.
 """
 
 from __future__ import annotations

@@ -18,6 +18,7 @@ A search that reaches the limit also takes types from the installation's newest 
 MAX_TYPES = 200
 TENANTS_OF_EACH_TYPE = 5
 EVENTS_OF_EACH_TENANT = 10
+"""A type's sample has this many of the newest events of each of its most recently active tenants."""
 
 
 async def find_types(

@@ -1,6 +1,10 @@
 """Notice that the database's clock was set back, and shift Relay's own times with it.
 
 Gateways and dispatchers watch the clock, and dispatchers do the shift. The rules are in `functions/clock/`.
+
+History keeps the wrong clock's times, which can lie in the future. Recoveries include those events, as do resends and
+exports without an `until`. If the clock was only briefly behind, the shifted waits end early. To be safe, a step can
+extend `max_age_seconds` and dead letters' retention by its own length, to at most double.
 """
 
 from __future__ import annotations

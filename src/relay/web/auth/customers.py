@@ -19,6 +19,7 @@ from relay.domain.auth.tenants import Customer
 from relay.store.db.errors import StoreUnavailable
 
 MAX_CACHED = 200_000
+"""The customers that one process caches. Any other costs one lookup."""
 
 FindCustomers = Callable[[Collection[CustomerKey]], Awaitable[Mapping[CustomerKey, Customer]]]
 

@@ -40,7 +40,8 @@ def command(
     """Write a consistent backup of the database to FILE, or to stdout if FILE is `-`.
 
     Uses DATABASE_URL, or the embedded database in RELAY_DATA_DIR. Relay may be running or stopped. The backup does not
-    contain the secret keys, and cannot be restored without them, so keep a copy of them too.
+    contain the secret keys, so keep a copy of them too. Without them, a restore needs --give-up, and loses the stored
+    secrets.
     """
     settings = read_settings(DATABASE, command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
     if str(file) == "-":
