@@ -23,7 +23,7 @@ import msgspec
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, PlatformStatus, RequestOptions, SendResult
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, PlatformStatus, RequestOptions, SendResult
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
@@ -295,6 +295,8 @@ class ChatDestination:
 
     def read(self, result: SendResult) -> SendResult:
         status = result.status_code
+        if result.error_class is ErrorClass.REFUSED_URL:  # The URL may be too malformed to have a host.
+            return result
         if status is None:  # A network error can name the host.
             return result._replace(detail=self._with_public_host(result.detail))
         if status == 429:
