@@ -40,7 +40,7 @@ from relay.services.receipts.excluded import explain_silence
 from relay.services.receipts.service import ReceiptQuery, explain_backlogs, list_receipts
 from relay.services.recoveries.service import is_disabled_by_user, recent_recoveries
 from relay.services.replays.service import list_replays
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS
 from relay.wording.examples import OTHER_VERSION
 from relay.wording.stakes import Count, warnings_of
 
@@ -186,7 +186,9 @@ async def resume(visit: Visit) -> Response:
 
 async def show_dismiss(visit: Visit) -> Response:
     counted = await count_dismissible(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.render("endpoints/dismiss.html", endpoint=await current_endpoint(visit), counted=counted)
+    endpoint = await current_endpoint(visit)
+    may_have_script = bool(endpoint.transformation) or endpoint.transport in CHAT_TRANSPORTS
+    return visit.render("endpoints/dismiss.html", endpoint=endpoint, counted=counted, may_have_script=may_have_script)
 
 
 async def dismiss(visit: Visit) -> Response:
