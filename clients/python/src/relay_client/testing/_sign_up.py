@@ -144,6 +144,7 @@ class SignUps:
             **dict.fromkeys(("created_at", "updated_at"), _timestamp()),
             "id": f"ep_{uuid4().hex}",
             "tenant": tenant,
+            "tenant_uid": self._customers.get(tenant, {}).get("uid"),
             "name": fields.get("name") or f"endpoint-{secrets.token_hex(3)}",
             "max_in_flight": fields.get("max_in_flight") or _ENDPOINT["max_in_flight"],
         }
