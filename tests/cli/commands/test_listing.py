@@ -201,7 +201,8 @@ def test_watch_long_polls_and_retries_when_overloaded(offline: Shell) -> None:
 
 def test_endpoint_list_shows_open_circuit_breaker(offline: Shell) -> None:
     endpoint = {"id": "ep_1", "name": "erp", "url": "http://erp.test/", "event_types": ["*"], "state": "active"}
-    page = {"data": [{**endpoint, "closed_by": "breaker"}], "next_cursor": None}
+    endpoint |= {"closed_by": "breaker", "failing_since": "2026-11-30T09:00:00Z"}
+    page = {"data": [endpoint], "next_cursor": None}
     with scripted(without_tenants(lambda _: (200, page))) as api:
         offline.environment["RELAY_URL"] = api.url
         shown = run_on_terminal(offline, "endpoints", "list")

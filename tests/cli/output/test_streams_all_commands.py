@@ -329,7 +329,7 @@ WRITE_COMMANDS = [
     "notices remove ops@example.com",
     f"endpoints update {ENDPOINT_ID} --rate 50",
     f"endpoints disable {ENDPOINT_ID}",
-    f"endpoints dismiss {ENDPOINT_ID}",
+    f"endpoints dismiss {ENDPOINT_ID} --yes",
     f"endpoints pause {ENDPOINT_ID}",
     f"endpoints delete {ENDPOINT_ID} --yes",
     f"endpoints resume {ENDPOINT_ID}",

@@ -103,7 +103,7 @@ async def test_lists_are_sorted_and_paged(harness: Harness) -> None:
     assert [each["type"] for each in types["data"]] == ["B", "a.x"]
     last = (await harness.get(f"/v1/event-types?cursor={types['next_cursor']}")).json()
     entry = {"description": "", "example": None, "archived": False}
-    entry |= {"payload_schema": None, "deprecated": False, "feature_flags": []}
+    entry |= {"payload_schema": None, "deprecated": False, "feature_flags": [], "channels": {}}
     assert last == {"data": [{"type": "b", "newest": "v10", "versions": ["v2", "v10"], **entry}], "next_cursor": None}
 
 

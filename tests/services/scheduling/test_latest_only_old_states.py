@@ -181,14 +181,17 @@ async def test_dead_letter_is_held_back_if_a_later_event_expired_before_the_opti
     assert (await resend(latest, way), await latest.drain()) == ((1, 0), ["a1"])
 
 
-async def miss_then_deliver(latest, *, is_turned_off=False):
-    """Have `a2` and a keyless event skipped, or unrouted if the endpoint is turned off. Then deliver `a3`."""
+async def miss_then_deliver(latest, *, is_unsubscribed=False):
+    """Have `a2` and a keyless event skipped, or unrouted if the endpoint is unsubscribed. Then deliver `a3`."""
+    path = f"{ENDPOINTS}/{latest.endpoint['id']}"
     await latest.post("z1", key=None)
     await gone(latest.harness, (await latest.claim())["z1"])
-    if is_turned_off:
-        await latest.harness.send("POST", f"{ENDPOINTS}/{latest.endpoint['id']}/disable")
+    if is_unsubscribed:
+        await latest.harness.send("PATCH", path, {"event_types": ["other"]})
     await latest.post("a2")
     await latest.post("a-keyless", key=None)
+    if is_unsubscribed:
+        await latest.harness.send("PATCH", path, {"event_types": latest.endpoint["event_types"]})
     await resume_without_recovery(latest.harness, latest.endpoint)
     await latest.post("a3")
     assert await latest.drain() == ["a3"]
@@ -207,7 +210,7 @@ async def test_event_that_was_delivered_before_the_option_is_a_missed_ones_succe
 @pytest.mark.parametrize(("endpoint_age", "expected"), [(50, (2, 1)), (0, (3, 0))])
 async def test_missed_event_is_held_back_if_its_successor_may_have_been_pruned(harness, endpoint_age, expected):
     latest = await LatestOnly.create(harness, delay=0, **SKIPPING)
-    await miss_then_deliver(latest, is_turned_off=True)
+    await miss_then_deliver(latest, is_unsubscribed=True)
     await harness.sql("update endpoints set created_at = now() - make_interval(days => $1)", endpoint_age)
     aged = await backdate(harness.database, [row["id"] for row in await harness.sql("select id from receipts")], 40)
     await prune_day(Retention(harness.database), ids.day_of(aged[0]), 30)

@@ -11,6 +11,7 @@ import httpx
 import pytest
 
 from relay.extras.ui.transformations import TEMPLATES
+from relay.transports.interface import Platforms
 from tests.support.doc_blocks import block
 from tests.support.installation import (
     NO_CA_CONTEXT,
@@ -133,7 +134,7 @@ async def test_chat_gets_the_templates_message_which_equals_its_preview(harness,
     assert (message["body"], message["pings"]) == (request["body"], [])
     assert part in message["body"]
     assert "9007199254740993" in message["body"]
-    assert request["url"].startswith(harness.receiver)
+    assert request["url"].startswith(getattr(Platforms(), name))
     assert not [each for each in TOKENS if each in str(request)]
 
 
