@@ -110,10 +110,10 @@ def _path(recovery_id: str) -> str:
 
 def _watch(relay: ApiClient, recovery: RecoveryShown, streams: Streams) -> None:
     """Show a progress bar until the recovery ends. Raise `CommandFailed` if it left work undone."""
+    activity = "Counting" if recovery["dry_run"] else "Recovering"
     if recovery["status"] == "running":
-        streams.note(f"Running. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
-    label = "Counting (%)" if recovery["dry_run"] else "Recovering (%)"
-    recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, label)
+        streams.note(f"{activity}. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
+    recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, f"{activity} (%)")
     _show(recovery, streams)
     streams.warn(*recovery.get("warnings", ()))
     if recovery["status"] == "canceled":
