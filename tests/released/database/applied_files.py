@@ -1,4 +1,4 @@
-"""Add the results of `relay apply`: the fields that it remembers, and a flagged type from an OpenAPI document."""
+"""Add the fields and secrets that `relay apply` remembers, and a flagged type from an OpenAPI document."""
 
 import json
 
@@ -27,6 +27,8 @@ class AppliedFiles:
 
     def write_backlog(self):
         self._remembered_fields()
+        self._remembered_source_and_settings()
+        self._remembered_secret()
         self._imported_type()
 
     def _remembered_fields(self):
@@ -37,10 +39,36 @@ class AppliedFiles:
         (endpoint,) = scenario.call("GET", "/v1/endpoints", headers=ORGANIZATION)["data"]
         path = f"/v1/endpoints/{endpoint['id']}"
         scenario.call("PATCH", path, {"timeout_seconds": 45}, ORGANIZATION)
-        shortened = request("POST", "/v1/config/apply", headers, encode({"config": {"endpoints": {"applied": entry}}}))
         changes = [{"path": ["endpoints", "applied"], "fields": [{"field": "headers"}]}]
-        scenario.check("actions", "apply an entry without a field", shortened, 200, changes=changes)
+        self._check_apply("apply an entry without a field", {"endpoints": {"applied": entry}}, changes=changes)
         scenario.check("actions", "fields after the reset", request("GET", path, headers), 200, timeout_seconds=45)
+
+    def _remembered_source_and_settings(self):
+        entry = {"provider": "token"}
+        self._apply({"sources": {"applied": entry | {"type_from": "header:X-Topic"}}})
+        changes = [{"path": ["sources", "applied"], "fields": [{"field": "type_from"}]}]
+        self._check_apply("apply a source without a field", {"sources": {"applied": entry}}, changes=changes)
+
+        self._apply({"settings": {"notify_after_seconds": 900}})
+        changes = [{"fields": [{"field": "notify_after_seconds"}]}]
+        self._check_apply("apply the settings without a field", {"settings": {}}, changes=changes)
+
+    def _remembered_secret(self):
+        """Without the fingerprint of the last apply, an apply of a changed secret would keep the rotated one."""
+        scenario, headers = self.scenario, self.scenario.operator | ORGANIZATION
+        entry = {"url": f"{scenario.receiver.url}/fingerprinted", "event_types": ["other.*"], "signature": "relay"}
+        applied, changed = (f"the {age} secret in the applied file" for age in ("first", "second"))
+        self._apply({"endpoints": {"fingerprinted": entry | {"secret": applied}}})
+        endpoints = scenario.call("GET", "/v1/endpoints", headers=ORGANIZATION)["data"]
+        (path,) = (f"/v1/endpoints/{each['id']}" for each in endpoints if each["name"] == "fingerprinted")
+        scenario.call("POST", f"{path}/rotate-secret", {}, ORGANIZATION)
+        read = request("GET", f"{path}/secret", headers)
+        self._check_apply("apply a changed secret", {"endpoints": {"fingerprinted": entry | {"secret": changed}}})
+        scenario.check("actions", "secret after the changed file", read, 200, secret=changed)
+
+    def _check_apply(self, name, config, **fields):
+        posted = request("POST", "/v1/config/apply", self.scenario.operator | ORGANIZATION, encode({"config": config}))
+        self.scenario.check("actions", name, posted, 200, **fields)
 
     def _imported_type(self):
         scenario, path = self.scenario, f"/v1/event-types/{EVENT_TYPE}"

@@ -1,15 +1,19 @@
 """Add canceled events, and a running cancellation of the events that an endpoint no longer subscribes to."""
 
 import asyncio
+import threading
 
 from relay.domain.endpoints.stops import StopCause, stop_reason
 from tests.released.database.calls import request
 from tests.released.database.scenario import encode
 
 TENANT = {"Relay-Tenant": "acct_cancellations"}
-# A request finishes its own cancellation, unless the endpoint has thousands of deliveries.
+# A request finishes its own cancellation, unless the endpoint has thousands of deliveries. This one has failed once.
 _START_CANCELING = """
-update endpoints set canceling_after = '00000000-0000-0000-0000-000000000000', status = 'paused', status_reason = $2
+update endpoints
+set canceling_after = '00000000-0000-0000-0000-000000000000', canceling_due_at = now() + interval '30 minutes',
+    canceling_failures = 1, canceling_error = 'statement timeout',
+    status = 'paused', status_cause = 'canceling', status_reason = $2
 where name = $1
 """
 
@@ -24,6 +28,10 @@ class Cancellations:
         scenario.tenants.append(TENANT)
 
     def write_history(self):
+        self._partly_delivered_event()
+        self._arrival_after_cancellation()
+
+    def _partly_delivered_event(self):
         """Cancel an event that only one of its two endpoints has received."""
         scenario = self.scenario
         scenario.endpoint("misled", "price.wrong", TENANT)
@@ -36,6 +44,27 @@ class Cancellations:
 
         scenario.wait_until("one endpoint has the wrong event", has_arrived)
         scenario.call("POST", "/v1/receipts/cancel", self._selection(self.wrong), TENANT)
+
+    def _arrival_after_cancellation(self):
+        """Cancel an event whose request is in flight, and let the request succeed. An undo must not send it again."""
+        scenario, headers = self.scenario, self.scenario.operator | TENANT
+        release = scenario.receiver.held["/too-late"] = threading.Event()
+        scenario.endpoint("too-late", "quote.*", TENANT)
+        event = scenario.post("quote.wrong", headers=TENANT)
+        scenario.wait_until(
+            "the request is in flight", lambda: any(each.path == "/too-late" for each in scenario.receiver.requests)
+        )
+        selection = self._selection(event)
+        scenario.call("POST", "/v1/receipts/cancel", selection, TENANT)
+        release.set()
+        scenario.wait(event, status="delivered", canceled=False)
+
+        repeated = request("POST", "/v1/receipts/cancel", headers, encode(selection))
+        scenario.check("actions", "arrival after a cancellation", repeated, 200, deliveries=[{"arrived": "yes"}])
+        undo = request("POST", "/v1/receipts/uncancel", headers, encode(selection))
+        scenario.check("actions", "undo after an arrival", undo, 200, count=1)
+        receipt = request("GET", event["path"], headers)
+        scenario.check("actions", "receipt after the undo", receipt, 200, outcome="delivered")
 
     def write_backlog(self):
         self._canceled_events()

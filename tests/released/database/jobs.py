@@ -38,9 +38,6 @@ class Jobs:
 
     def write_backlog(self):
         scenario = self.scenario
-        # A paused delivery keeps the skipped event open, so retention cannot prune it before the recovery runs.
-        scenario.endpoint("holds-skipped", "skipping.event")
-        scenario.call("POST", f"{scenario.path('holds-skipped')}/pause")
         skipped = scenario.post("skipping.event", b'{"skipped": true}')
         recovery = request("GET", self._recover("skipping"), scenario.operator)
         scenario.check("jobs", "recovery", recovery, 200, status="done", count=1)

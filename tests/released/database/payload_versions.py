@@ -1,4 +1,4 @@
-"""Add events with channels, an organization that pins its customers' endpoints, and a restored schema."""
+"""Add channels on events, in the catalog and as an organization's default, and a restored schema."""
 
 from tests.released.database.calls import request
 from tests.released.database.scenario import PROBE_PATH, encode
@@ -43,3 +43,14 @@ class PayloadVersions:
         fields = {"url": f"{scenario.receiver.url}/unused", "event_types": ["unused.*"]}
         create = request("POST", "/v1/endpoints", headers, encode(fields))
         scenario.check("actions", "create an endpoint with the defaults", create, 201, **DEFAULTS)
+        self._documented_channels()
+
+    def _documented_channels(self):
+        scenario, path = self.scenario, "/v1/event-types/plan.changed"
+        channels = {
+            "v1": {"description": "Has an amount.", "deprecated": True, "example": {"amount": 1}},
+            "v2": {"description": "Has a total.", "payload_schema": {"required": ["total"]}, "example": {"total": 1}},
+        }
+        scenario.call("PUT", path, {"description": "A plan changed.", "channels": channels}, ORGANIZATION)
+        read = request("GET", path, scenario.operator | ORGANIZATION)
+        scenario.check("credentials", "documented channels", read, 200, channels=channels)

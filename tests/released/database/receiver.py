@@ -41,8 +41,8 @@ class Request:
 class Receiver(ThreadingHTTPServer):
     """Returns 200 unless `statuses` has another status, or `NO_RESPONSE`, for the path.
 
-    The first request with a delivery ID in `fail_once` gets 503, and with one in `throttle_once` 429. With a `tls`
-    context, the same port also serves HTTPS.
+    The first request with a delivery ID in `fail_once` gets 503, and with one in `throttle_once` 429. A request to a
+    path in `held` waits for that path's `threading.Event`. With a `tls` context, the same port also serves HTTPS.
     """
 
     request_queue_size = 64
@@ -52,6 +52,7 @@ class Receiver(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.tls = tls
         self.statuses = {}
+        self.held = {}
         self.fail_once = set()
         self.throttle_once = set()
         self.requests = []
@@ -83,6 +84,8 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond(200, b'{"messageIds": ["1"]}')
             return
         self.server.requests.append(request)
+        if path in self.server.held:
+            self.server.held[path].wait()
         status = self.server.statuses.get(path, 200)
         for delivery_ids, failure in ((self.server.fail_once, 503), (self.server.throttle_once, 429)):
             if self.headers["Relay-Delivery-Id"] in delivery_ids:
@@ -142,6 +145,7 @@ def running_receiver(tls=None):
         try:
             yield receiver
         finally:
-            receiver.closing.set()
+            for event in (receiver.closing, *receiver.held.values()):
+                event.set()
             receiver.shutdown()
             thread.join()

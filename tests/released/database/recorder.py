@@ -18,6 +18,7 @@ from tests.released.database.applied_files import AppliedFiles
 from tests.released.database.calls import connect, request, send
 from tests.released.database.cancellations import Cancellations
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
+from tests.released.database.creations import Creations
 from tests.released.database.customers import Customers
 from tests.released.database.delivery_counts import DeliveryCounts
 from tests.released.database.destinations import Destinations
@@ -42,6 +43,7 @@ from tests.released.database.search import Search
 from tests.released.database.series import Series
 from tests.released.database.source_options import SourceOptions
 from tests.released.database.source_outcomes import SourceOutcomes
+from tests.released.database.stops import Stops
 from tests.released.database.throttling import Throttling
 from tests.released.database.vendor_copies import VendorCopies
 from tests.released.database.vendors import Vendors
@@ -56,9 +58,11 @@ DEADLINE_COLUMNS = [
     ("deliveries", "due_at"),
     ("deliveries", "lease_until"),
     ("endpoints", "previous_secret_expires_at"),
+    ("endpoints", "canceling_due_at"),
     ("sources", "previous_secret_expires_at"),
     ("idempotency_keys", "expires_at"),
     ("request_keys", "expires_at"),
+    ("request_keys", "running_until"),
     ("signed_requests", "expires_at"),
     ("portal_tokens", "expires_at"),
     ("customer_deletions", "due_at"),
@@ -182,6 +186,8 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             VendorCopies(scenario, relay),
             Cancellations(scenario, relay),
             MissingEvents(scenario),
+            Stops(scenario, relay),
+            Creations(scenario, relay),
             AppliedFiles(scenario, relay),
             DeliveryCounts(scenario, relay),
             Emails(scenario, inbox),

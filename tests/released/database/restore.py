@@ -19,8 +19,13 @@ SETTINGS = {
     "RELAY_READ_TIMEOUT_SECS": "60",
     "RELAY_TOTAL_TIMEOUT_SECS": "60",
     "RELAY_LEASE_SECS": "120",
+    "RELAY_RETAIN_DEAD_DAYS": "3650",
 }
-"""Timeouts that a busy machine does not reach, for both the recorder and the test."""
+"""Settings for both the recorder and the test.
+
+A busy machine does not reach these timeouts. The long retention keeps an old recording's skipped events, and its
+disabled endpoints' subscriptions, until the recorded recoveries have run.
+"""
 
 _PRIVATE_KEY_TAG = b"private:"
 _CIPHERTEXT = re.compile(r"(?<=^INSERT INTO public\.secrets VALUES \('.{36}', '\\x)[0-9a-f]+", re.MULTILINE)

@@ -105,7 +105,7 @@ class Scenario:
         """Post an event and return its description for `expect` and `wait`."""
         headers = {"Relay-Event-Type": event_type, "Content-Type": "application/json"} | (headers or {})
         described = request("POST", "/v1/events", self.operator | headers, payload)
-        response = self._send_with_key(described, key) if key else send(self.client, described)
+        response = self.send_with_key(described, key) if key else send(self.client, described)
         assert response.status_code == 202, response.text
         return {
             "path": f"/v1/receipts/{response.json()['receipt_id']}",
@@ -211,7 +211,7 @@ class Scenario:
         self.call("PATCH", f"/v1/sources/{warehouse['id']}", {"certificate_subject": "warehouse.test"})
 
         signed = request("POST", "/v1/events", {}, b'{"type": "refund.issued"}', ["billing", billing["secret"]])
-        response = self._send_with_key(signed, "signed-1")
+        response = self.send_with_key(signed, "signed-1")
         self.wait({"path": f"/v1/receipts/{response.json()['receipt_id']}", "tenant": {}}, status="delivered")
 
     def _delivered_events(self):
@@ -226,7 +226,7 @@ class Scenario:
     def _dead_letters(self):
         redriven = self.event_for("redriven", 422, status="dead")
         self.receiver.statuses["/redriven"] = 200
-        self._send_with_key(
+        self.send_with_key(
             request("POST", "/v1/dead-letters/redrive", self.operator, b'{"consumer": "redriven"}'), "r-1"
         )
         self.wait(redriven, status="delivered")
@@ -314,12 +314,12 @@ class Scenario:
     def wait_until(self, description, check, seconds=WAIT_SECONDS):
         asyncio.run(eventually(lambda: asyncio.to_thread(check), seconds, description))
 
-    def _send_with_key(self, described, key):
+    def send_with_key(self, described, key, status=202):
         """Send a request with an idempotency key, and expect the same response after the upgrade."""
         described["headers"] = described["headers"] | {"Idempotency-Key": key}
         response = send(self.client, described)
-        assert response.status_code == 202, response.text
-        replayed = {"status": 202, "headers": {"relay-idempotent-replay": "true"}}
+        assert response.status_code == status, response.text
+        replayed = {"status": status, "headers": {"relay-idempotent-replay": "true"}}
         replayed["bytes"] = response.content.decode("latin-1")
         self.checks["replays"].append({"name": f"idempotency key {key}", "request": described, "response": replayed})
         return response

@@ -1,4 +1,4 @@
-"""Add transformations to the scenario: variables, a replaced revision, a failure, a cancel and Svix's parameters."""
+"""Add transformations to the scenario: variables, a replaced revision, a failure, a cancel and chat messages."""
 
 from tests.released.database.calls import bearer, request
 from tests.released.database.scenario import LATE_RETRY, SLACK_TOKEN
@@ -48,6 +48,7 @@ class Scripts:
         self._customers_script()
         self._svix_parameters()
         self._chat_message()
+        self._organizations_chat_message()
 
     def _chat_message(self):
         scenario, written = self.scenario, script("w.payload = {text: 'scripted-' + w.payload.n}")
@@ -56,6 +57,14 @@ class Scripts:
         )
         scenario.expect_outcome(scenario.post("chat.event"), "delivered")
         message = {"path": f"/services/T0123/B0789/{SLACK_TOKEN}", "contains": ["scripted-1"]}
+        scenario.checks["chat_messages"].append(message)
+
+    def _organizations_chat_message(self):
+        scenario, written = self.scenario, script("w.payload = 'shared-' + w.payload.n")
+        scenario.call("PATCH", f"/v1/tenants/{ORGANIZATION['Relay-Tenant']}", {"chat_transformation": written["code"]})
+        scenario.endpoint("shared-script", "chat.*", self.customer, url="slack://T0123/B0135", secret=SLACK_TOKEN)
+        scenario.expect_outcome(scenario.post("chat.event", headers=self.customer), "delivered")
+        message = {"path": f"/services/T0123/B0135/{SLACK_TOKEN}", "contains": ["shared-1"]}
         scenario.checks["chat_messages"].append(message)
 
     def _revision_by_a_customers_key(self):
