@@ -74,6 +74,10 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _erased_mentions,
         _cancellations,
         _waiting_erasure,
+        _dismissed_failures,
+        _payload_versions,
+        _breaking_changes,
+        _chat_script,
         _backups,
     ):
         steps(recorder)
@@ -461,6 +465,44 @@ def _waiting_erasure(cli: _Recorder) -> None:
     relay.call("POST", "/v1/events", json={"type": "awaited"}, headers={"relay-subject": "alan"})
     cli.run("events erase --subject alan --yes")
     cli.run("events erase --subject alan --now --yes")
+
+
+def _dismissed_failures(cli: _Recorder) -> None:
+    """Relay disables the endpoint after the first event, so it skips the second."""
+    relay = cli.relay
+    relay.add_endpoint("departed", "/status/410", when_disabled="skip")
+    for _ in range(2):
+        accepted = relay.call("POST", "/v1/events", json={"type": "departed"})
+        relay.wait_for_status(accepted["deliveries"][0]["id"], "dead")
+    cli.run("dlq list --endpoint departed --reason endpoint_disabled")
+    cli.run("recover --endpoint departed --dry-run")
+    cli.run("endpoints dismiss departed --failed --yes")
+
+
+def _openapi_document(required: list[str]) -> str:
+    schema = {"type": "object", "properties": {name: {"type": "integer"} for name in required}, "required": required}
+    webhook = {"post": {"requestBody": {"content": {"application/json": {"schema": schema}}}}}
+    return json.dumps({"openapi": "3.1.0", "webhooks": {"versioned": webhook}})
+
+
+def _payload_versions(cli: _Recorder) -> None:
+    cli.relay.call("POST", "/v1/tenants", json={"id": "acct_versions", "name": "Versions"})
+    document = cli.relay.write_file("openapi.json", _openapi_document(["total"]))
+    for command in ("apply {document} --channel v2", "event-types show versioned", "event-types export --channel v2"):
+        cli.run(f"{command} --tenant acct_versions", document=document)
+
+
+def _breaking_changes(cli: _Recorder) -> None:
+    fields = {"old": ["amount"], "compatible": ["amount", "total"], "breaking": ["total"]}
+    files = {name: cli.relay.write_file(f"{name}.json", _openapi_document(each)) for name, each in fields.items()}
+    cli.run("event-types diff {old} {compatible}", **files)
+    cli.run("event-types diff {old} {breaking}", **files)
+
+
+def _chat_script(cli: _Recorder) -> None:
+    script = cli.relay.write_file("chat.js", "function handler(webhook) { return webhook }")
+    for value in ("{script}", "none"):
+        cli.run(f"admin tenants update acct_saas --chat-transformation-file {value}", script=script)
 
 
 def _database(cli: _Recorder) -> None:

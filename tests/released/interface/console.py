@@ -24,7 +24,7 @@ _PATHS = [
     ("/dead-letters/jobs/{id}", "/cancel"),
     ("/recoveries", "/{id}", "/{id}/cancel"),
     ("/replays/{id}", "/cancel"),
-    ("/erasures", "/{id}"),
+    ("/erasures", "/{id}", "/{id}/finish"),
     ("/customers", "/failing", "/endpoints", "/dead-letters", "/{id}/portal"),
     ("/settings/event-types", "/{type}/remove"),
     ("/settings", "/audit", "/schemas", "/schemas/{type}/{version}"),

@@ -195,7 +195,7 @@ def _messages(api: _Recorder) -> None:
     api.call(f"GET {_ENDPOINT}/msg", query=_HISTORY | {"status": 0})
     api.call(f"GET {_ENDPOINT}/stats", query=_last_hour())
     api.call(f"POST {_MESSAGE}/endpoint/{{endpoint}}/resend")
-    api.call(f"POST {_ENDPOINT}/send-example", {"eventType": _TYPE})
+    api.call(f"POST {_ENDPOINT}/send-example", {"eventType": _TYPE, "exampleIndex": 0})
     raw = {"eventType": _TYPE, "data": {}, "transformationsParams": {"rawPayload": '{"raw": true}'}}
     api.call("POST /app/{app}/msg", raw, case="with a raw payload")
 
