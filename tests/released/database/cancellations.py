@@ -76,7 +76,10 @@ class Cancellations:
         redrive = request("POST", f"{self.wrong['path']}/redrive", headers, b"{}")
         scenario.check("actions", "resend a canceled event", redrive, 409, code="not_redrivable")
         repeated = request("POST", "/v1/receipts/cancel", headers, encode(self._selection(self.wrong)))
-        arrivals = [{"consumer": "misled", "arrived": "yes"}, {"consumer": "spared", "arrived": "no"}]
+        arrived = {"misled": "yes", "spared": "no"}
+        # The response is ordered by delivery ID, which differs between recordings.
+        deliveries = sorted(scenario.receipt(self.wrong)["deliveries"], key=lambda each: each["id"])
+        arrivals = [{"consumer": each["consumer"], "arrived": arrived[each["consumer"]]} for each in deliveries]
         scenario.check("actions", "who got a canceled event", repeated, 200, count=0, deliveries=arrivals)
 
         right = scenario.post("price.right", headers=TENANT)
