@@ -4,26 +4,7 @@ from unittest.mock import ANY
 
 from tests.released.versions import parse_version
 
-BREAKS = {
-    "`--endpoint`, `--state` and `--status`": [
-        f"command_options: relay events *cancel {flag}*" for flag in ("--endpoint", "--consumer", "--state", "--status")
-    ],
-    "`relay events resend --status failed`": [
-        "command_options: relay *resend --status choice failed",
-        "command_output: relay events resend --status failed *",
-    ],
-    "or a `no_route` dead letter": [
-        "command_output: relay events show {skipped_receipt}* $.reason*",
-        "command_output: relay events list --status not_sent --type skipped* $*.reason*",
-    ],
-    "`RELAY_HTTP_POOL`": ["settings: RELAY_HTTP_POOL default"],
-    "`skipped_while_disabled`": ["openapi: * enum skipped_while_disabled"],
-    "`skipped_endpoint`": [
-        "openapi: * $.skipped_endpoint*",
-        "openapi_schema_names: SkippedEndpointShown",
-        "command_output: * $.skipped_endpoint*",
-    ],
-}
+BREAKS = {}
 """The deliberate breaks of the latest release's interface.
 
 A key is the text that names the break on this version's upgrade page. Without that text, the break fails the test.
