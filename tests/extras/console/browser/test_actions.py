@@ -375,7 +375,7 @@ async def create_endpoint(user: User) -> None:
     await user.page.locator("details:has(#name) > summary").click()
     await user.fill(name=name, url=user.relay.unused_url, event_types="order.refunded")
     await user.submit()
-    assert (await user.page.locator("#secret").input_value()).startswith("whsec_")
+    await expect(user.page.locator("#secret")).to_have_value(re.compile("^whsec_"))
     assert listed(user.relay, "/v1/endpoints?limit=100")[name]["event_types"] == ["order.refunded"]
 
 
@@ -447,7 +447,7 @@ async def rotate_endpoint_secret(user: User) -> None:
     path, _ = new_endpoint(user.relay)
     await user.open(f"{path}/rotate")
     await user.page.locator("main form button").click()
-    assert (await user.page.locator("#secret").input_value()).startswith("whsec_")
+    await expect(user.page.locator("#secret")).to_have_value(re.compile("^whsec_"))
     assert get_endpoint(user.relay, path)["previous_secret_expires_at"]
 
 

@@ -149,6 +149,7 @@ async def test_error_is_in_view_and_keeps_every_entry(visitor, scene, form, scre
         await page.route(f"**{await element.get_attribute('action')}*", lambda route: route.abort())
     with monitor.expecting(r"status of 4\d\d|ERR_FAILED"):
         await submit_and_check(page, element, form, tmp_path / "error.png")
+        await page.close()  # A live list would go on to refresh through the lost connection.
 
 
 @pytest.mark.parametrize(("form", "screen"), cases([form for form in FORMS if form.asks]))

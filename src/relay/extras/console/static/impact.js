@@ -30,8 +30,9 @@ const watchImpact = () => {
     // In a sticky bar, the panel may have grown over the question, or over the field that is being edited.
     const focused = document.activeElement;
     const field = (focused.closest("[data-question]") ?? focused.closest("input, select, textarea"))?.getBoundingClientRect();
-    const covered = field && field.top < innerHeight ? field.bottom - panel.getBoundingClientRect().top : 0;
-    if (panel.closest(".save-bar") && covered > 0) scrollBy(0, covered + LINE_PX);
+    const bar = panel.closest(".save-bar")?.getBoundingClientRect();
+    const covered = bar && field && field.top < innerHeight ? field.bottom - bar.top : 0;
+    if (covered > 0) scrollBy(0, covered + LINE_PX);
   };
 
   // One request runs at a time. Its result is dropped if the values have changed meanwhile.
