@@ -74,6 +74,18 @@ def test_generated_tokens_are_recognized(alphabet, length):
     assert len([token for token in tokens if not looks_random(token)]) <= (5 if length == 20 else 0)
 
 
+@pytest.mark.parametrize(
+    ("path", "masked"),
+    [
+        ("triggers/T1/2/sesame", "triggers/T1/2/***"),
+        ("workflows/T1/A2/3/4/", "workflows/T1/A2/3/***/"),
+        ("triggers/T1/sesame/more", "triggers/T1/***/***"),
+    ],
+)
+def test_slack_webhook_shows_only_its_kind_and_ids(path, masked):
+    assert mask_endpoint_url(f"https://hooks.slack.com/{path}") == f"https://hooks.slack.com/{masked}"
+
+
 def test_chat_url_has_no_credentials():
     url = "slack://T01A2B3C4D5/B06E7F8G9H0?thread_id=1712345678.000100"
     assert mask_endpoint_url(url) == mask_tokens(url) == mask_echoes(url, url) == url
