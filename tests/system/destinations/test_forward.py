@@ -7,6 +7,7 @@ import resource
 from contextlib import AsyncExitStack, suppress
 from uuid import uuid4
 
+from functools import reduce
 import pika
 import pytest
 
@@ -429,14 +430,16 @@ async def test_a_message_that_the_dead_letter_queue_cannot_carry_stays(installat
     await wait_for_backlog(queue, 1)
 
 
-async def test_rabbitmq_binary_header_names_and_nanosecond_timestamps(installation, rabbitmq):
+async def test_rabbitmq_headers_that_pamqp_cannot_decode(installation, rabbitmq):
+    binary_names = {b"\xff": {b"\xfe": [{b"\xfd": 1}]}}
+    deep = reduce(lambda inner, _: {"a": [inner]}, range(40), {})
     gateway, queue, rejected = installation.gateway(), RabbitMqQueue(rabbitmq), RabbitMqQueue(rabbitmq)
     with rabbitmq.channel() as channel:
-        for properties in ({"timestamp": 1_800_000_000 * 10**9}, {"headers": {b"\xff": {b"\xfe": 1}}}):
+        for properties in ({"timestamp": 1_800_000_000 * 10**9}, {"headers": binary_names}, {"headers": deep}):
             for body in (b"invalid", item(1)):
                 channel.basic_publish("", queue.name, body, pika.BasicProperties(**properties))
     forwarder = start(installation, gateway, queue, "--dead-letter", rejected.url)
-    assert wait_for(forwarder, forwarded=2)["dead_lettered"] == len(rejected.read()) == 2
+    assert wait_for(forwarder, forwarded=3)["dead_lettered"] == len(rejected.read()) == 3
 
 
 async def test_kafka_binary_header_names(installation, kafka, monkeypatch):

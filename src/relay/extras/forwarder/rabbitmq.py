@@ -287,10 +287,6 @@ class _Reader:
             raise BrokerError("the prefetched messages outgrew their memory, so the forwarder will prefetch fewer")
         if self._channel.consumers and not self._channel.is_closed:
             return
-        closing = self._channel.connection.closing
-        if closing.done() and not closing.cancelled() and isinstance(closing.exception(), exceptions.InvalidFrameError):
-            # Reconnecting would use up the delivery limit of every prefetched message.
-            raise Unsupported(f"one of the next {self._prefetch} messages has undecodable headers. Remove it.")
         raise BrokerError("the connection closed, or RabbitMQ canceled the subscription")
 
 
