@@ -1,6 +1,6 @@
 # `docker build .` builds the last stage, which runs all of Relay. For one role, add --target gateway, dispatcher or testkit.
-# The tag has Debian's own version of Python, which the tests use. For production, pin a digest: PYTHON=python@sha256:...
-ARG PYTHON=python:3.13-slim-trixie
+# For production, pin a digest: PYTHON=python@sha256:...
+ARG PYTHON=python:3.15-slim-trixie
 
 FROM ${PYTHON} AS builder
 WORKDIR /src

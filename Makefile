@@ -8,29 +8,30 @@ HA_VENV := .venv-ha
 DOCS_VENV := .venv-docs
 AUDIT_VENV := .venv-audit
 PUBLISH_VENV := .venv-publish
-PIP_TOOLS := pip-tools==7.6.2
+PIP_TOOLS := pip-tools==7.7.0
 
-# The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
-# comes before the one on the PATH, which is often a pyenv build without optimizations and about a fifth slower.
+# The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`.
+# 3.14 comes first, as in .python-version, because `make fuzz` needs Atheris, which has no build for 3.15 yet.
 PYTHON ?=
-PYTHONS := $(if $(PYTHON),"$(subst ~/,$(HOME)/,$(PYTHON))",python3.13 python3.12 /usr/bin/python3.11 python3.11 python3.14 python3.15 python3)
+PYTHONS := $(if $(PYTHON),"$(subst ~/,$(HOME)/,$(PYTHON))",python3.14 python3.15 python3)
+REQUIRE_VERSION := sys.exit(sys.version_info < (3, 14))
 define make_venv
 @for python in $(PYTHONS); do \
-	if "$$python" -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \
+	if "$$python" -c 'import ensurepip, sys, venv; $(REQUIRE_VERSION)' >/dev/null 2>&1; then \
 		echo "Creating $(1) with $$("$$python" --version)"; \
 		exec "$$python" -m venv --clear $(1); \
 	fi; \
 done; \
-echo "Relay needs Python 3.11 or newer with venv. Tried:" $(PYTHONS) >&2; \
+echo "Relay needs Python 3.14 or newer with venv. Tried:" $(PYTHONS) >&2; \
 echo "Install one, or give its path: make setup PYTHON=/path/to/python3" >&2; \
-echo "  macOS:           brew install python@3.13" >&2; \
-echo "  Debian, Ubuntu:  apt-get install python3 python3-venv" >&2; \
-echo "  Fedora, RHEL:    dnf install python3.12" >&2; \
+echo "  macOS:           brew install python@3.14" >&2; \
+echo "  Ubuntu 26.04:    apt-get install python3 python3-venv" >&2; \
+echo "  Fedora, RHEL:    dnf install python3.14" >&2; \
 echo "  Others:          https://www.python.org/downloads/" >&2; \
 exit 1
 endef
-# An environment loses its packages when its Python is removed or replaced. This prerequisite then creates it again.
-if_unusable = $(shell $(1)/bin/python -c 'import pip' >/dev/null 2>&1 || echo FORCE)
+# This prerequisite creates an environment again if its Python is too old, or was removed or replaced.
+if_unusable = $(shell $(1)/bin/python -c 'import pip, sys; $(REQUIRE_VERSION)' >/dev/null 2>&1 || echo FORCE)
 FORCE:
 PIP_INSTALL := -m pip --disable-pip-version-check install
 INSTALL_LOCKS := -m scripts.install_locks

@@ -60,7 +60,7 @@ class Node:
 
 async def start_cluster(relay: Deployment, size: int) -> list[Node]:
     if not JARS.is_dir() or shutil.which("java") is None:
-        raise RuntimeError("Kafka is not installed. Install Java 17 and Maven, and run `make .tools/kafka`.")
+        raise RuntimeError("Kafka is not installed. Install Java 25 and Maven, and run `make .tools/kafka`.")
     nodes = [Node(relay, number + 1) for number in range(size)]
     voters = ",".join(f"{each.number}@{each.controller}" for each in nodes)
     await asyncio.gather(*(each.format(voters) for each in nodes))

@@ -58,24 +58,24 @@ WEBKIT_PACKAGES = ("libwebkit2gtk-4.1-0", "webkit2gtk-driver", "x11-xkb-utils", 
 BASE_IMAGE_PACKAGES = (
     "base-files",
     "base-passwd",
+    "ca-certificates",
     "coreutils",
     "dash",
     "findutils",
     "grep",
     "libc-bin",
     "libnss-wrapper",  # The Dockerfile would download it, but tests have no network.
+    "libstdc++6",
     "passwd",
-    "python-is-python3",
-    "python3-pip",
-    "python3-venv",
     "sed",
     "tzdata",
 )
 # Debian 12 has no Compose 2 or buildx. These programs from Debian 13 run on Debian 12, but its runc does not.
 ENGINE_RELEASE = "trixie"
 ENGINE_PACKAGES = ("containerd", "docker-buildx", "docker-cli", "docker-compose", "docker.io", "tini")
-# The Debian releases of the test servers, with their Python versions.
+# The Debian releases of the test servers, with their own Python versions, which run Patroni and the earlier releases.
 SERVER_RELEASES = {"bookworm": "3.11", "trixie": "3.13"}
+SERVER_PYTHON = "3.15"
 SERVER_BOOTSTRAP_PACKAGES = ("?essential", "apt", "mawk")
 SERVER_PACKAGES = (
     *("ca-certificates", "dbus", "git", "iproute2", "procps", "systemd-sysv", "tzdata"),  # A new server has these.
@@ -85,22 +85,22 @@ SERVER_PACKAGES = (
 NPM_PACKAGES = (
     "@octokit/webhooks-examples@7.6.1",
     "@octokit/webhooks-methods@6.0.0",
-    "axe-core@4.14.1",
-    "oidc-provider@9.16.1",
+    "axe-core@4.14.2",
+    "oidc-provider@9.17.0",
     "pg@8.23.1",
     "standardwebhooks@1.4.2",
-    "stripe@23.1.0",
-    "svix@2.8.0",
+    "stripe@23.4.0",
+    "svix@2.11.2",
 )
 VENDOR_NPM_PACKAGES = ("@linear/sdk@104.2.0", "@zoom/rivet@0.4.0")
 VENDOR_PYTHON_PACKAGES = (
     "aws-msk-iam-sasl-signer-python==1.0.2",
     "paddle-python-sdk==1.16.1",
-    "pyjwt==2.15.1",
+    "pyjwt==2.16.0",
     "python-http-client==3.3.7",
     "sendgrid==6.12.5",
     "shopifyapp==1.0.2",
-    "slack-sdk==3.53.0",
+    "slack-sdk==3.53.1",
     "twilio==9.14.1",
 )
 HANDLER_NPM_PACKAGES = (
@@ -109,16 +109,16 @@ HANDLER_NPM_PACKAGES = (
     "@hubspot/api-client@14.0.1",
     "@line/bot-sdk@11.3.0",
     "@mux/mux-node@15.3.0",
-    "@workos-inc/node@12.3.0",
+    "@workos-inc/node@12.4.2",
     "discord-interactions@4.4.0",
     "github-webhook-handler@1.0.0",
     "gocardless-nodejs@10.1.2",
     "lithic@0.145.0",
-    "openai@7.79.0",
-    "razorpay@2.9.8",
+    "openai@7.83.0",
+    "razorpay@2.9.9",
     "replicate@1.4.0",
     "square@46.0.0",
-    "telnyx@7.24.0",
+    "telnyx@7.37.0",
 )
 KAFKA = ("org.apache.kafka:kafka_2.13:4.4.0", "org.slf4j:slf4j-simple:1.7.36")
 # docs/guides/any-language.md names the same versions.
@@ -145,21 +145,21 @@ KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 SCHEMATHESIS_PACKAGES = (
     "graphql-core==3.3.2",
     "harfile==0.6.0",
-    "hypothesis-graphql==0.13.5",
+    "hypothesis-graphql==0.13.7",
     "jsonschema-rs==0.60.3",
-    "pyrate-limiter==4.5.1",
+    "pyrate-limiter==4.8.0",
     "schemathesis==4.32.5",
 )
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
 SVIX_JAVA_SDK = "com.svix:svix:1.99.1"
 OLDEST_SVIX_SDK = "svix==1.40.0"
-CATALOG_NPM_PACKAGES = ("@sinclair/typebox@0.34.52", "zod@4.6.7")
-CATALOG_PYTHON_PACKAGES = ("datamodel-code-generator==0.118.0", "openapi-spec-validator==0.9.0")
+CATALOG_NPM_PACKAGES = ("@sinclair/typebox@0.34.52", "zod@4.7.4")
+CATALOG_PYTHON_PACKAGES = ("datamodel-code-generator==0.119.0", "openapi-spec-validator==0.9.0")
 # The packages of docs/tutorials/build-a-typescript-application.md, and the drivers that the outbox guide names.
 APPLICATION_NPM_PACKAGES = (
     "@electric-sql/pglite@0.6.4",
-    "@types/node@24.10.1",
+    "@types/node@26.6.13",
     "@types/pg@8.23.1",
     "drizzle-orm@0.45.4",
     "openapi-typescript@7.13.0",
@@ -167,11 +167,11 @@ APPLICATION_NPM_PACKAGES = (
     "postgres@4.4.0",
     "typescript@5.9.3",
     "vitest@5.1.2",
-    "zod@4.6.7",
+    "zod@4.7.4",
     "zod-openapi@6.0.3",
 )
 GITHUB_OPENAPI = "@octokit/openapi@24.0.0"
-ASYNCSSH = "asyncssh==2.25.0"
+ASYNCSSH = "asyncssh==2.26.1"
 
 
 def install_npm(target: Path) -> None:
@@ -248,13 +248,14 @@ def install_docker(target: Path) -> None:
 
 def install_python_root(dockerfile: str, target: Path) -> None:
     """Unpack a root file system that stands in for the Dockerfile's base image. Like that, it has no bytecode."""
-    _, release = base_image(dockerfile)
+    python, release = base_image(dockerfile)
     target.mkdir(exist_ok=True)
     unpack_debian(BASE_IMAGE_PACKAGES, target, installed=os.devnull, release=release)
     for name in ("passwd", "group"):
         shutil.copy(target / f"usr/share/base-passwd/{name}.master", target / "etc" / name)
-    for marker in target.glob("usr/lib/python3*/EXTERNALLY-MANAGED"):
-        marker.unlink()
+    install_conda([f"python={python}", "pip"], target / "usr/local", "/usr/local")
+    for bytecode in list(target.glob("usr/local/**/__pycache__")):
+        shutil.rmtree(bytecode)
 
 
 def download_image_wheels(target: Path) -> None:
@@ -278,13 +279,15 @@ def download_patroni(python: str, target: Path) -> None:
 
 
 def install_server(target: Path) -> None:
-    """Download everything that a test server installs: Debian's packages, Patroni, and each version's dependencies."""
+    """Download everything that a test server installs: Debian's packages, Python, Patroni and each version's dependencies."""
     with ThreadPoolExecutor() as pool:
         steps = [pool.submit(mirror_debian, release, target / release) for release in SERVER_RELEASES]
+        install_conda([f"python={SERVER_PYTHON}"], target / "python", "/opt/python")
+        download_locked_wheels(SERVER_PYTHON, read_current, target / "wheels")
         for python in SERVER_RELEASES.values():
-            for read in (read_current, read_previous, read_hand_built):
+            for read in (read_previous, read_hand_built):
                 download_locked_wheels(python, read, target / "wheels")
-            download_patroni(python, target / "wheels")
+        download_patroni(SERVER_RELEASES["trixie"], target / "wheels")
         for step in steps:
             step.result()
 

@@ -5,7 +5,7 @@ import sys
 import tomllib
 from pathlib import Path
 
-HAVE_WHEELS = sys.version_info < (3, 14)
+HAVE_WHEELS = sys.version_info < (3, 15)
 """Whether the oldest versions have wheels for this Python."""
 
 _ROOT = Path(__file__).parents[1]

@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: buildpack-deps:bookworm
+      image: python:3.14-bookworm
       # The tests create network and mount namespaces, and keep their databases in /dev/shm.
       options: --init --privileged --shm-size=8g
     steps:
@@ -35,7 +35,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04, macos-15]
-        python: ["3.11", "3.15"]
+        python: ["3.14", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -22,4 +22,7 @@ jobs:
         with:
           fetch-depth: 0 # The tests upgrade from the previous release.
           persist-credentials: false
+      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+        with:
+          python-version-file: .python-version
       - run: make test-compose

@@ -13,7 +13,7 @@ jobs:
   resolve:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    container: buildpack-deps:bookworm # The locks are resolved with Debian 12's Python, the oldest that is tested.
+    container: python:3.14-bookworm # The locks are resolved with the oldest supported Python.
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -21,7 +21,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    container: buildpack-deps:bookworm
+    container: python:3.14-bookworm
     outputs:
       publish: ${{ steps.decide.outputs.publish }}
     steps:
@@ -191,6 +191,9 @@ jobs:
         with:
           name: dist
           path: dist
+      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+        with:
+          python-version-file: .python-version
       - run: make .venv-publish/.installed
       - name: Publish to PyPI
         env:
@@ -208,7 +211,7 @@ jobs:
     steps:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: ^24.19.0 # Trusted publishing needs npm 11.5.1, and the runner's own is older.
+          node-version: 26 # Trusted publishing needs npm 11.5.1, and the runner's own is older.
           package-manager-cache: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:

@@ -16,16 +16,12 @@ jobs:
       matrix:
         part: [faults, database, deployment, destinations, generators, browser, xss, system, components, postgres15]
         include:
-          - part: destinations
-            packages: maven openjdk-17-jre-headless
-          - part: generators
-            packages: maven openjdk-17-jdk-headless
           - part: system
             packages: iproute2
     runs-on: ubuntu-24.04
     timeout-minutes: 75
     container:
-      image: buildpack-deps:bookworm
+      image: python:3.14-bookworm
       # The tests create network and mount namespaces, and keep their databases in /dev/shm.
       options: --init --privileged --shm-size=8g
     steps:
@@ -39,10 +35,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
-      - if: matrix.part == 'generators'
+      - if: matrix.part == 'generators' || matrix.part == 'destinations'
         run: |
-          micromamba create --yes --prefix /opt/go --channel conda-forge go-nocgo=1.26
-          echo /opt/go/bin >> "$GITHUB_PATH"
+          micromamba create --yes --prefix /opt/languages --channel conda-forge go-nocgo=1.27 openjdk=25 maven
+          echo /opt/languages/bin >> "$GITHUB_PATH"
       - run: make test-slow PART="$PART"
         env:
           PART: ${{ matrix.part }}
@@ -56,7 +52,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container:
-      image: buildpack-deps:bookworm
+      image: python:3.14-bookworm
       options: --init --privileged --shm-size=8g
       volumes:
         - /tmp # The engine's layers cannot be on the container's own overlay file system.
@@ -90,6 +86,10 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+        with:
+          python-version-file: .python-version
+      - run: sudo ln -s "$(command -v python3.14)" /usr/local/bin/
       - run: sudo --preserve-env=RUNNER_ENVIRONMENT .github/test-install.sh --disposable-machine
       - if: failure()
         run: sudo journalctl --no-pager --lines 500 --unit 'relay*' --unit caddy --unit test-receiver

@@ -225,7 +225,7 @@ def rows(dsn: str, statement: str) -> list[tuple[object, ...]]:
 def interpreters() -> Iterator[str]:
     """Yield candidate interpreters for an ordinary user, who may not be able to read the current one."""
     yield sys.executable
-    for name in ("python3.13", "python3.12", "python3.11", "python3"):
+    for name in ("python3.14", "python3.15", "python3"):
         if (found := shutil.which(name, path="/usr/local/bin:/usr/bin")) is not None:
             yield found
 
@@ -235,7 +235,7 @@ def nobody() -> OtherUser:
     """Provide an ordinary user who can run Relay's code, or skip the test."""
     entry = pwd.getpwnam("nobody")
     packages = [Path(relay.__file__).parents[1], find_programs().directory.parents[2]]
-    check = "import sys, relay.embedded; sys.exit(sys.version_info < (3, 11))"
+    check = "import sys, relay.embedded; sys.exit(sys.version_info < (3, 14))"
     for python in interpreters():
         user = OtherUser(entry.pw_uid, entry.pw_gid, python, packages)
         try:

@@ -22,8 +22,7 @@ NEWEST = max(
     (each.rpartition(" ")[2] for each in PROJECT["classifiers"] if re.search(r":: 3\.\d+$", each)),
     key=lambda version: int(version.partition(".")[2]),
 )
-PYTHONS = [OLDEST, "3.11.2", f"{NEWEST}.99"]
-"""The oldest supported version, the version in Debian 12, and the newest."""
+PYTHONS = [OLDEST, f"{NEWEST}.99"]
 
 
 def _locked(name: str) -> dict[str, str]:
@@ -92,11 +91,7 @@ def test_locked_packages_support_each_python(python: str) -> None:
     } == {}
 
 
-def test_version_specific_missing_dependency_is_detected() -> None:
-    """redis requires async-timeout only before Python 3.11.3."""
+def test_missing_indirect_dependency_is_detected() -> None:
     locked = _locked("requirements.lock")
-    del locked["async-timeout"]
-    seen = {
-        python: [each for each in _missing(locked, python, set()) if each.startswith("redis")] for python in PYTHONS
-    }
-    assert [bool(seen[python]) for python in PYTHONS] == [True, True, False]
+    del locked["h11"]
+    assert [each for each in _missing(locked, OLDEST, set()) if each.startswith("httpcore")]

@@ -17,7 +17,7 @@ export function fromJson(text: string): unknown {
   return JSON.parse(text, (_, value: unknown, context?: { source?: string }) => {
     if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
     if (!context?.source) {
-      throw new RangeError("This runtime would round a large integer. Use Node.js 22, or parse `payload` yourself.");
+      throw new RangeError("This runtime would round a large integer. Parse `payload` yourself.");
     }
     return /^-?\d+$/.test(context.source) ? BigInt(context.source) : value;
   });

@@ -20,10 +20,6 @@ class OpenEnum(StrEnum):
         unknown._name_ = unknown._value_ = str(value)
         return unknown
 
-    def __reduce_ex__(self, protocol: object) -> tuple[type[Self], tuple[str]]:
-        """Copy by value. Early releases of Python 3.11 copy by name, which fails for an unknown value."""
-        return type(self), (self.value,)
-
     @property
     def is_known(self) -> bool:
         return type(self).__members__.get(self.name) is self

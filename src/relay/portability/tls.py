@@ -1,4 +1,4 @@
-"""Create TLS client contexts that accept the same certificates on every version of Python."""
+"""Create TLS client contexts that also accept private certificate authorities."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import ssl
 def client_context(
     *, cafile: str | None = None, capath: str | None = None, cadata: str | None = None
 ) -> ssl.SSLContext:
-    """Return `ssl.create_default_context`, without the strict profile that Python 3.13 added.
+    """Return `ssl.create_default_context`, without its strict profile.
 
     That profile rejects many private certificate authorities, for example for a missing key identifier.
     """

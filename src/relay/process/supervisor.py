@@ -42,10 +42,7 @@ async def supervise(loops: Mapping[Loop, LoopBody], *, runtime: Runtime, emit: L
 
 
 async def _cancel_all(tasks: set[asyncio.Task[None]]) -> None:
-    """Cancel the tasks repeatedly until they all end.
-
-    Before Python 3.12, `asyncio.wait_for`, which the database driver uses, can swallow a cancellation.
-    """
+    """Cancel the tasks repeatedly until they all end, because a library can swallow a cancellation."""
     pending = {task for task in tasks if not task.done()}
     while pending:
         for task in pending:

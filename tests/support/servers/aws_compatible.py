@@ -19,7 +19,7 @@ ACCESS_KEY_ID, SECRET_ACCESS_KEY = "AKIADUMMYDUMMYDUMMY0", "dummy/secret+access-
 @pytest.fixture(scope="session")
 def elasticmq(tmp_path_factory):
     if shutil.which("java") is None:
-        pytest.skip("missing tool: install Java 17 or newer")
+        pytest.skip("missing tool: install Java 25 or newer")
     port = free_port()
     command = [
         *("java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"),

@@ -125,7 +125,7 @@ class KafkaServer(KafkaTopics):
 
     def __init__(self, directory, heap="512m"):
         if shutil.which("java") is None:
-            pytest.skip("missing tool: install Java 17 or newer")
+            pytest.skip("missing tool: install Java 25 or newer")
         self.ports = {name: free_port() for name in LISTENERS}
         self.proxy_port = free_port()
         self.certificate = issue(directory, LOOPBACK)

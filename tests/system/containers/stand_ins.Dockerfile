@@ -1,5 +1,5 @@
 # Stand-ins for the base images, for an engine that cannot reach a registry. Each has the real image's user and paths.
-# `stand-in-base` has Debian's Python and Prometheus, conda-forge's PostgreSQL, and the wheels of the lock files.
+# `stand-in-base` has Debian's Prometheus, conda-forge's Python and PostgreSQL, and the wheels of the lock files.
 # `stand-in-previous-base` has only the wheels, and the Debian and Python of the previous release's image.
 ARG BASE=stand-in-base
 FROM ${BASE} AS python

@@ -148,7 +148,7 @@ class Server:
 
 @contextmanager
 def new_server(engine, release, clone, old_relay=HAND_BUILT):
-    """Yield a server that has only Debian and a copy of the clone."""
+    """Yield a server that has only Debian, Python and a copy of the clone."""
     server = Server(engine, engine.new_name())
     try:
         server.boot(server_image(engine, release))

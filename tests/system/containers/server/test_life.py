@@ -170,6 +170,20 @@ def follow_the_old_recipes(server, vendor):
     server.run("rm -r /var/lib/relay.old ~/secret-keys")
 
 
+def lose_python(server, vendor):
+    server.run("systemctl stop relay; mv /opt/python /root/python")
+    assert INSTALL in server.run("relay keys list", check=False).stderr
+    assert "needs python3.15" in server.install(exit_code=1).stderr
+    server.run("ln -s /root/python /opt/python")
+    assert "home directory" in server.install(exit_code=1).stderr
+
+    server.run("rm /opt/python; mv /root/python /opt/python")
+    server.install()
+
+    with vendor.sending():
+        server.run("relay keys list")
+
+
 def upgrade_debian(server, vendor):
     keys, backups = server.key_names(), server.upgrade_backups()
     server.run(f"""
@@ -180,8 +194,7 @@ def upgrade_debian(server, vendor):
     """)
     server.reboot()
     assert server.output("python3 --version").startswith("Python 3.13.")
-    assert server.run("/opt/relay/bin/relay --version", check=False).returncode != 0
-    assert INSTALL in server.run("relay keys list", check=False).stderr
+    server.wait_until_ready()
 
     result = server.install()
 
@@ -199,6 +212,7 @@ STEPS = (
     replace_a_lost_key,
     let_the_upgrades_backup_expire,
     follow_the_old_recipes,
+    lose_python,
     upgrade_debian,
 )
 
