@@ -143,7 +143,7 @@ def run(work: Coroutine[Any, Any, None]) -> None:
         uvloop.run(_cancel_on_signals(work))
     except (RuntimeError, EmbeddedError, OSError, asyncpg.PostgresError, httpx.HTTPError) as error:
         sys.exit(f"error: {str(error) or type(error).__name__}")
-    except (KeyboardInterrupt, asyncio.CancelledError):
+    except KeyboardInterrupt, asyncio.CancelledError:
         sys.exit(130)
 
 

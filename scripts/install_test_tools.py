@@ -279,7 +279,7 @@ def download_patroni(python: str, target: Path) -> None:
 
 
 def install_server(target: Path) -> None:
-    """Download everything that a test server installs: Debian's packages, Python, Patroni and each version's dependencies."""
+    """Download what a test server installs: Debian's packages, Python, Patroni and each version's dependencies."""
     with ThreadPoolExecutor() as pool:
         steps = [pool.submit(mirror_debian, release, target / release) for release in SERVER_RELEASES]
         install_conda([f"python={SERVER_PYTHON}"], target / "python", "/opt/python")

@@ -4,16 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
-from typing import TypeVar
 
 from relay.domain.delivery import circuit_breaker, lifecycle
 from scripts.docs.state_tables import BREAKER_TRANSITIONS, DELIVERY_TRANSITIONS
 
-State = TypeVar("State", bound=StrEnum)
-Move = TypeVar("Move", bound=StrEnum)
 
-
-def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
+def diagram[State: StrEnum, Move: StrEnum](start: State, moves: Mapping[tuple[State, Move], State]) -> str:
     """Render a transition table with one arrow per pair of states, labeled with all of its transitions."""
     arrows: dict[tuple[State, State], list[Move]] = {}
     for (state, move), next_state in moves.items():

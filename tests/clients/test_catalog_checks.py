@@ -16,7 +16,7 @@ class Line(BaseModel):
     model_config = ConfigDict(populate_by_name=True)
     unit_price: Decimal = Field(alias="unitPrice")
     tags: set[str] = set()
-    parts: list["Line"] = []
+    parts: list[Line] = []
 
 
 LINE = Line(unit_price=Decimal("49.90"), tags={"b", "c", "a"})

@@ -240,7 +240,7 @@ def nobody() -> OtherUser:
         user = OtherUser(entry.pw_uid, entry.pw_gid, python, packages)
         try:
             subprocess.run([python, "-c", check], check=True, capture_output=True, **user.popen_options())
-        except (OSError, subprocess.CalledProcessError):
+        except OSError, subprocess.CalledProcessError:
             continue
         return user
     pytest.skip("no Python that an ordinary user can run together with Relay's files")

@@ -78,7 +78,7 @@ def wide_json(data):
     try:
         whole = lazy_json.open_container(data[: lazy_json.SMALL_BYTES])
         wide = lazy_json.WideContainer(msgspec.json.decode(data, type=msgspec.Raw), batch_bytes=16)
-    except (ValueError, msgspec.DecodeError, RecursionError):
+    except ValueError, msgspec.DecodeError, RecursionError:
         return
     if wide.is_object:
         assert {name: value for batch in wide.batches() for name, value in batch.items()} == whole

@@ -33,7 +33,7 @@ class Identity:
             serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
         ).decode()
 
-    def context(self, *chain: "Identity", protocols: tuple[str, ...] = ("http/1.1",)) -> ssl.SSLContext:
+    def context(self, *chain: Identity, protocols: tuple[str, ...] = ("http/1.1",)) -> ssl.SSLContext:
         """Return a server context that presents this certificate, followed by `chain`."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.set_alpn_protocols(list(protocols))
@@ -49,7 +49,7 @@ class Identity:
 class CertificateAuthority:
     """A certificate authority. `bundle` writes the CA file for clients."""
 
-    def __init__(self, issuer: "CertificateAuthority | None" = None) -> None:
+    def __init__(self, issuer: CertificateAuthority | None = None) -> None:
         self.identity = self._sign("Authority of the tests", issuer, is_ca=True)
 
     def bundle(self, directory: Path) -> Path:
@@ -80,7 +80,7 @@ class CertificateAuthority:
     def _sign(
         self,
         common_name: str,
-        issuer: "CertificateAuthority | None",
+        issuer: CertificateAuthority | None,
         *,
         names: tuple[str, ...] = (),
         is_ca: bool = False,

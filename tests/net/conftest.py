@@ -63,7 +63,7 @@ class SenderHarness:
     """A running sender. `batches` holds the size of each result batch, and `errors` the reported exceptions."""
 
     sender: HttpSender[int]
-    results: dict[int, "asyncio.Future[SendResult]"] = field(default_factory=dict)
+    results: dict[int, asyncio.Future[SendResult]] = field(default_factory=dict)
     batches: list[int] = field(default_factory=list)
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
     submitted: int = 0
@@ -82,7 +82,7 @@ class SenderHarness:
                 await self.skip(step)
         return future.result()
 
-    def submit(self, *requests: OutboundRequest) -> "list[asyncio.Future[SendResult]]":
+    def submit(self, *requests: OutboundRequest) -> list[asyncio.Future[SendResult]]:
         numbers = range(self.submitted, self.submitted + len(requests))
         self.submitted += len(requests)
         for number in numbers:

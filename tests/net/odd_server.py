@@ -31,7 +31,7 @@ async def serve(reader: StreamReader, writer: StreamWriter) -> None:
                 writer.transport.abort()
                 return
             writer.write(UNREAD if path == b"/unread" else OK)
-    except (OSError, asyncio.IncompleteReadError):
+    except OSError, asyncio.IncompleteReadError:
         writer.transport.abort()  # The client disconnected.
     finally:
         _open.discard(writer)

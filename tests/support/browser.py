@@ -79,7 +79,7 @@ def _reports_version(program: str) -> bool:
     """Return whether the program is a real browser. On some systems it is a stub that prints install instructions."""
     try:
         result = subprocess.run([program, "--version"], capture_output=True, timeout=VERSION_SECONDS, check=False)
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return False
     return result.returncode == 0 and re.search(rb"Chrom\w+ \d+", result.stdout) is not None
 

@@ -23,7 +23,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import asyncpg
 import httpx
@@ -73,8 +73,6 @@ SHORT_LEASE = {
 UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": 64}
 """Endpoint fields that effectively disable rate limiting."""
 
-T = TypeVar("T")
-
 
 NO_CA_CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 """A TLS context for plain HTTP clients. Loading the CA bundle takes longer than most requests."""
@@ -84,7 +82,7 @@ class WaitTimeout(AssertionError):
     """A condition did not become true before its timeout."""
 
 
-async def eventually(check: Callable[[], Awaitable[T]], timeout: float, description: str) -> T:
+async def eventually[T](check: Callable[[], Awaitable[T]], timeout: float, description: str) -> T:
     """Poll until the result is truthy, and return it. Raises `WaitTimeout` with the last result.
 
     The interval grows, because a check often opens a connection and takes CPU time from the work that it waits for.

@@ -64,7 +64,11 @@ class Machine:
         self.ports = {port: free_port() for port in (443, 8079, 8080, 9090, 9091, 9093, 9099)}
         self.host = f"127.0.0.1:{self.ports[443]}"
         self.ca_file = self.root / "etc/caddy" / ROOT_CERTIFICATE
-        self.replacements = {"listen 443": f"listen {self.host}", INSTALLER: "systemctl restart relay", "python3.15": "python3"}
+        self.replacements = {
+            "listen 443": f"listen {self.host}",
+            INSTALLER: "systemctl restart relay",
+            "python3.15": "python3",
+        }
         self.settings = {"RELAY_METRICS_BIND": "127.0.0.1:0"}
         self._installation = installation
         self._stack = stack

@@ -86,7 +86,7 @@ class Producer:
         while current is not None:
             try:
                 reply = await wire.exchange(current.bytes)
-            except (OSError, TimeoutError):
+            except OSError, TimeoutError:
                 self.lost_responses += 1
                 return current
             if reply.status == 202:

@@ -167,7 +167,7 @@ class ReusedDatabase:
         try:
             largest_table = await self._rows.restore(self._admin)
             return largest_table <= MAX_TABLE_BYTES and await self._admin.fetchrow(_FINGERPRINT) == self._fingerprint
-        except (asyncpg.PostgresError, asyncpg.InterfaceError, asyncpg.InternalClientError, ConnectionError):
+        except asyncpg.PostgresError, asyncpg.InterfaceError, asyncpg.InternalClientError, ConnectionError:
             return False  # The previous test changed a table or ended this session.
 
     async def _replace(self):

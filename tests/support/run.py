@@ -24,15 +24,12 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import psutil
 
 from relay.embedded.errors import ServerInUse
 from relay.embedded.lock import FileLock
 from tests.support.processes import command_line, directory_of, environment_of
-
-T = TypeVar("T")
 
 _PREFIX = "relay-run-"
 _WATCHED = "places"
@@ -106,7 +103,7 @@ class Run:
         return leftovers
 
 
-def once(name: str, make: Callable[[], T]) -> T:
+def once[T](name: str, make: Callable[[], T]) -> T:
     """Compute a picklable value once per run, and share it between the workers."""
     directory = Path(tempfile.gettempdir()) / _SHARED
     directory.mkdir(exist_ok=True)

@@ -9,12 +9,9 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import UTC, datetime
-from typing import TypeVar
 
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import TelemetryEvent
-
-EventT = TypeVar("EventT")
 
 
 def real_runtime() -> Runtime:
@@ -44,7 +41,7 @@ class EventRecorder:
         self.events.append(event)
         self._changed.set()
 
-    def of_type(self, kind: type[EventT]) -> list[EventT]:
+    def of_type[EventT](self, kind: type[EventT]) -> list[EventT]:
         """Return the recorded events of one type."""
         return [each for each in self.events if isinstance(each, kind)]
 

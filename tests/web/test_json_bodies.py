@@ -91,5 +91,5 @@ def test_invalid_json_is_malformed(body: bytes) -> None:
 def test_any_bytes_decode_or_are_rejected(body: bytes) -> None:
     try:
         decode_json(msgspec.json.decode, body)
-    except (ProblemError, msgspec.ValidationError):
+    except ProblemError, msgspec.ValidationError:
         return

@@ -8,10 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from threading import Thread
-from typing import ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
 class DaemonThreadExecutor(ThreadPoolExecutor):
@@ -20,7 +16,7 @@ class DaemonThreadExecutor(ThreadPoolExecutor):
     It subclasses `ThreadPoolExecutor` only because the event loop accepts no other default executor.
     """
 
-    def submit(self, work: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, work: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         future: Future[T] = Future()
 
         def run() -> None:

@@ -17,7 +17,6 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from functools import partial
-from typing import TypeVar
 from uuid import UUID
 
 from relay.app.installation import Installation, database_errors, one_line
@@ -44,9 +43,6 @@ KEYS_WINDOW = 5_000
 
 OnProgress = Callable[[int, int], None]
 """A callback that receives the number of completed steps and the total number of steps."""
-
-
-ScanResult = TypeVar("ScanResult", StrayScan, PositionScan, RecordScan, KeyScan)
 
 
 @dataclass(slots=True)
@@ -183,7 +179,9 @@ class Verifier:
             after = result.after
 
 
-async def _confirmed(query: Callable[[], Awaitable[ScanResult]]) -> ScanResult:
+async def _confirmed[ScanResult: (StrayScan, PositionScan, RecordScan, KeyScan)](
+    query: Callable[[], Awaitable[ScanResult]],
+) -> ScanResult:
     """Run a verification query. If it finds violations, repeat it and keep only the violations found both times."""
     result = await query()
     if not result.faults:

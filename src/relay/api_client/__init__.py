@@ -16,7 +16,7 @@ from functools import cached_property
 from ipaddress import ip_address
 from pathlib import Path
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Generic, NotRequired, TypedDict, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NotRequired, TypedDict, cast
 from urllib.parse import unquote, urlencode, urlsplit
 
 import httpx
@@ -34,10 +34,6 @@ from relay.settings.files import normalized_pem
 if TYPE_CHECKING:
     from relay.api_responses import Problem, ProblemErrorsItem
 
-Response = TypeVar("Response")
-"""The type of a response, which the caller must state: `endpoint: EndpointShown = relay.call("GET", path)`."""
-
-Item = TypeVar("Item")
 
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
 
@@ -56,7 +52,7 @@ _TLS_HINT = "Check its logs. If it serves TLS, use https:// in RELAY_URL."
 """Advice for a connection that closed without a response, which is how a TLS server reacts to plain HTTP."""
 
 
-class Page(TypedDict, Generic[Item]):
+class Page[Item](TypedDict):
     """One page of any list. Only a search has the optional fields."""
 
     data: list[Item]
@@ -146,7 +142,7 @@ class ApiClient:
             is_payload = response.is_success and "content-disposition" in response.headers
             return (response if is_payload else self._require_success(response)).content
 
-    def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Response:  # type: ignore[type-var]  # The caller names the type.
+    def call[Response](self, method: str, path: str, *, body: object = None, key: str | None = None) -> Response:  # type: ignore[type-var]  # The caller names the type.
         """Send a request with an optional JSON body. Return the JSON response, or None if the response is empty.
 
         A `body` of bytes is already JSON. `key` is the idempotency key: requests that share it take effect only once.
@@ -161,7 +157,7 @@ class ApiClient:
         response = self.send(method, path, content=content, headers=headers)
         return cast("Response", self._decode(response.content) if response.content else None)
 
-    def find(self, path: str) -> Response | None:
+    def find[Response](self, path: str) -> Response | None:
         """Return the resource at `path`, or None if Relay has none. Raise `CommandFailed` on any other failure."""
         try:
             return self.call("GET", path)
@@ -254,12 +250,12 @@ class ApiClient:
         search.headers.pop("relay-tenant", None)
         try:
             customers = self.http.send(search).raise_for_status().json()["data"]
-        except (httpx.HTTPError, ValueError):
+        except httpx.HTTPError, ValueError:
             return ""
         matches = [customer["id"] for customer in customers if customer["name"] == name]
         return f". {name!r} is a customer's name, not a uid. Use its ID: {' or '.join(matches[:3])}." if matches else ""
 
-    def pages(
+    def pages[Item](
         self, path: str, query: Mapping[str, str | None] = NO_FILTERS, *, size: int = PAGE_SIZE
     ) -> Iterator[Item]:
         """Yield every item of a paginated list."""
@@ -267,7 +263,7 @@ class ApiClient:
         for page in pages:
             yield from page["data"]
 
-    def whole_pages(self, path: str, query: Mapping[str, str | None], *, size: int) -> Iterator[Response]:
+    def whole_pages[Response](self, path: str, query: Mapping[str, str | None], *, size: int) -> Iterator[Response]:
         """Yield every page of a list. An empty page is not necessarily the last one."""
         params = {name: value for name, value in query.items() if value is not None}
         params["limit"] = str(min(size, PAGE_SIZE))

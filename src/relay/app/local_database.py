@@ -12,7 +12,6 @@ import threading
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import TypeVar
 
 from relay.app.connections import embedded_max_connections
 from relay.app.installation import (
@@ -38,7 +37,6 @@ RETRY_SECONDS = 5.0
 """The delay after a failed restart."""
 
 LogMessage = Callable[[str], None]
-T = TypeVar("T")
 
 
 @asynccontextmanager
@@ -92,7 +90,7 @@ async def _ensure_key(settings: Settings, directory: Path) -> None:
     ensure_keys(directory)
 
 
-async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
+async def _in_thread[T](work: Callable[..., T], log: LogMessage) -> T:
     """Run `work` in a thread and forward its messages to `log`. If canceled, stop `work` and wait for it."""
     loop = asyncio.get_running_loop()
     cancel = threading.Event()

@@ -11,7 +11,7 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 from redis.exceptions import RedisError, ResponseError
@@ -40,7 +40,6 @@ CLOSE_SECONDS = 1.0
 
 _START = b"0-0"
 """The stream ID that precedes every entry."""
-Result = TypeVar("Result")
 
 
 class RedisStreams:
@@ -147,7 +146,7 @@ class RedisStreams:
             self._emit(BrokerEntriesDropped(len(entries.invalid)))
         return entries.messages
 
-    async def _with_group(self, call: Callable[[bool], Awaitable[Result]]) -> Result:
+    async def _with_group[Result](self, call: Callable[[bool], Awaitable[Result]]) -> Result:
         """Run `call`. If the consumer group is missing, create it and retry once. `call` receives True on the retry."""
         creations = self._group_creations
         try:
@@ -178,7 +177,9 @@ class RedisStreams:
         if self._group_creations > 1:
             self._emit(BrokerEmptied())
 
-    async def _with_timeout(self, call: Callable[[], Awaitable[Result]], seconds: float | None = None) -> Result:
+    async def _with_timeout[Result](
+        self, call: Callable[[], Awaitable[Result]], seconds: float | None = None
+    ) -> Result:
         """Run `call` with a timeout, and translate any failure into `BrokerUnavailable`."""
         seconds = seconds or self._response_timeout
         try:

@@ -6,14 +6,11 @@ import asyncio
 import signal
 import threading
 from collections.abc import Coroutine
-from typing import TypeVar
 
 from relay.cli.input.settings import startup_errors
 
-T = TypeVar("T")
 
-
-def run_interruptible(work: Coroutine[None, None, T]) -> T:
+def run_interruptible[T](work: Coroutine[None, None, T]) -> T:
     """Run `work` and return its result. Raise `KeyboardInterrupt` after a signal. May raise `CommandFailed`."""
 
     async def main() -> T:

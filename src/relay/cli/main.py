@@ -64,7 +64,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
             return WRONG_USAGE
     try:
         outcome: object = relay.main(arguments, prog_name="relay", standalone_mode=False, obj=streams)
-    except (click.exceptions.Abort, KeyboardInterrupt):
+    except click.exceptions.Abort, KeyboardInterrupt:
         return INTERRUPTED
     except click.exceptions.NoArgsIsHelpError as no_args:
         no_args.show()

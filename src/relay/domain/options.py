@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 from types import NoneType
-from typing import Any, TypeVar, get_args, get_type_hints
+from typing import Any, get_args, get_type_hints
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,10 +40,7 @@ class Declaration:
         return ("true", "false") if self.value_type is bool else ()
 
 
-D = TypeVar("D", bound=Declaration)
-
-
-def declared_options(config: type[Any], kind: type[D]) -> tuple[D, ...]:
+def declared_options[D: Declaration](config: type[Any], kind: type[D]) -> tuple[D, ...]:
     """Return the declarations of one kind that annotate the fields of a dataclass."""
     hints = get_type_hints(config, include_extras=True)
     options = []

@@ -9,11 +9,9 @@ from collections.abc import Iterable
 from dataclasses import fields
 from enum import Enum, auto
 from itertools import chain, zip_longest
-from typing import Literal, TypeVar
+from typing import Literal
 
 from relay.domain.endpoints.config import EndpointConfig
-
-T = TypeVar("T")
 
 EffectKind = Literal["rejected", "removed", "added", "failed"]
 
@@ -66,7 +64,7 @@ def _settings(config: EndpointConfig) -> dict[str, object]:
     return settings | config.credentials
 
 
-def interleave(groups: Iterable[Iterable[T]]) -> list[T]:
+def interleave[T](groups: Iterable[Iterable[T]]) -> list[T]:
     """Take one item from each group in turn, without repeats, so that a large group cannot crowd out a small one."""
     in_turns = chain.from_iterable(zip_longest(*groups))  # Shorter groups are padded with None.
     return [item for item in dict.fromkeys(in_turns) if item is not None]

@@ -3,30 +3,26 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TypeVar
 
 MAX_RECENT = 1_000
 """Copying a large table takes milliseconds, so copies share it until more than this many keys have changed."""
 
-_Key = TypeVar("_Key")
-_Value = TypeVar("_Value")
 
-
-class SharedMap(Mapping[_Key, _Value]):
+class SharedMap[Key, Value](Mapping[Key, Value]):
     """A shared table, and the recent changes that override it. A value cannot be None."""
 
     __slots__ = ("_recent", "_size", "_table")
 
-    def __init__(self, table: Mapping[_Key, _Value] | None = None) -> None:
+    def __init__(self, table: Mapping[Key, Value] | None = None) -> None:
         self._table = dict(table or {})
         # None marks a removed key.
-        self._recent: dict[_Key, _Value | None] = {}
+        self._recent: dict[Key, Value | None] = {}
         self._size = len(self._table)
 
-    def get(self, key: _Key) -> _Value | None:  # type: ignore[override]  # No caller needs another default.
+    def get(self, key: Key) -> Value | None:  # type: ignore[override]  # No caller needs another default.
         return self._recent[key] if key in self._recent else self._table.get(key)
 
-    def __getitem__(self, key: _Key) -> _Value:
+    def __getitem__(self, key: Key) -> Value:
         value = self.get(key)
         if value is None:
             raise KeyError(key)
@@ -35,15 +31,15 @@ class SharedMap(Mapping[_Key, _Value]):
     def __contains__(self, key: object) -> bool:
         return self._recent[key] is not None if key in self._recent else key in self._table
 
-    def __iter__(self) -> Iterator[_Key]:
+    def __iter__(self) -> Iterator[Key]:
         return (key for key, value in (self._table | self._recent).items() if value is not None)
 
     def __len__(self) -> int:
         return self._size
 
-    def with_changes(self, changes: Mapping[_Key, _Value | None]) -> SharedMap[_Key, _Value]:
+    def with_changes(self, changes: Mapping[Key, Value | None]) -> SharedMap[Key, Value]:
         """Return a copy with these values. None removes a key."""
-        copy: SharedMap[_Key, _Value] = SharedMap()
+        copy: SharedMap[Key, Value] = SharedMap()
         copy._size = self._size
         for key, value in changes.items():
             if key in self:

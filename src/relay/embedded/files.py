@@ -21,5 +21,5 @@ def read_or_none(path: Path) -> str | None:
     """Return a file's text, or None if it does not exist. May raise `OSError`."""
     try:
         return path.read_text(encoding="utf-8", errors="replace")
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None

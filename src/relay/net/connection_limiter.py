@@ -9,12 +9,9 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from heapq import heappop, heappush
-from typing import Generic, TypeVar
-
-Item = TypeVar("Item")
 
 
-class Origin(Generic[Item]):
+class Origin[Item]:
     """A host and port, with its number of active requests and its queue of waiting requests."""
 
     __slots__ = ("active", "offered_ticket", "waiting")
@@ -31,7 +28,7 @@ class Origin(Generic[Item]):
         return not self.active and not self.waiting
 
 
-class ConnectionLimiter(Generic[Item]):
+class ConnectionLimiter[Item]:
     """A limit on concurrent requests: `total` overall, and `per_origin` for each host and port."""
 
     def __init__(self, *, total: int, per_origin: int) -> None:

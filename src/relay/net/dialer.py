@@ -27,7 +27,7 @@ from relay.net.multi import OnError
 from relay.net.proxy import ProxyAddress, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
 from relay.portability.files import memory_file
-from relay.transports.connector import AnyProtocol, SendFailed
+from relay.transports.connector import SendFailed
 
 MAX_PROXY_RESPONSE_BYTES = 8192
 
@@ -68,7 +68,7 @@ class Dialer:
             self._resolver.close()
             self._resolver = None
 
-    async def connect(
+    async def connect[AnyProtocol: asyncio.Protocol](
         self, protocol: Callable[[], AnyProtocol], target: Target
     ) -> tuple[asyncio.Transport, AnyProtocol]:
         """Connect within the connect timeout, or raise `SendFailed`."""

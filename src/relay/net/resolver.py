@@ -159,7 +159,7 @@ class Resolver:
             self._channel.getaddrinfo(
                 lookup.name, None, family=socket.AddressFamily(family), type=socket.SOCK_STREAM, callback=on_result
             )
-        except (pycares.AresError, UnicodeError, ValueError):
+        except pycares.AresError, UnicodeError, ValueError:
             self._loop.call_soon(self._on_result, lookup, None, ares.ARES_EBADNAME)
 
     def _on_result(self, lookup: _Lookup, result: pycares.AddrInfoResult | None, error: int | None) -> None:

@@ -32,7 +32,7 @@ def release_when_empty() -> bool:
         # A lookup in pycurl's extension finds the OpenSSL that libcurl uses, which may differ from Python's.
         library = ctypes.PyDLL(_pycurl.__file__)
         register, control, version = library.CRYPTO_get_ex_new_index, library.SSL_CTX_ctrl, library.OpenSSL_version
-    except (ImportError, OSError, AttributeError):  # The extension has moved, or OpenSSL is linked statically.
+    except ImportError, OSError, AttributeError:  # The extension has moved, or OpenSSL is linked statically.
         return False
     version.argtypes, version.restype = (ctypes.c_int,), ctypes.c_char_p
     if f"OpenSSL/{version(_OPENSSL_VERSION_STRING).decode()}" not in pycurl.version.split():

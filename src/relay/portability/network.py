@@ -95,7 +95,7 @@ def parse_ifconfig(output: str) -> set[Address]:
 def _lines(table: Path) -> list[str]:
     try:
         return table.read_text("ascii").splitlines()
-    except (OSError, UnicodeError):  # The system is not Linux, or /proc is not mounted.
+    except OSError, UnicodeError:  # The system is not Linux, or /proc is not mounted.
         return []
 
 

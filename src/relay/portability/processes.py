@@ -167,7 +167,7 @@ def _read_cpu_clock(pid: int) -> float | None:
 def _exists(pid: int) -> bool:
     try:
         os.kill(pid, 0)
-    except (ProcessLookupError, OverflowError):
+    except ProcessLookupError, OverflowError:
         return False
     except PermissionError:  # It belongs to another user.
         return True

@@ -150,5 +150,5 @@ def raise_open_file_limit(desired: int) -> None:
         try:
             resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
             return
-        except (ValueError, OSError):  # macOS reports no hard limit, but enforces `kern.maxfilesperproc`.
+        except ValueError, OSError:  # macOS reports no hard limit, but enforces `kern.maxfilesperproc`.
             limit //= 2

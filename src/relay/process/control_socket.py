@@ -40,7 +40,7 @@ def decode(line: bytes) -> StartupReport | None:
     try:
         fields = json.loads(line)
         return Ready() if fields["ready"] else StartupFailure(str(fields["reason"]))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 

@@ -175,7 +175,7 @@ class ValidatorPool:
         """Run a request. A slow one puts `owner` on probation, and a fast one counts toward ending that."""
         try:
             response = await validator.call(request)
-        except (LimitExceeded, WorkerTimedOut):
+        except LimitExceeded, WorkerTimedOut:
             self._probation.record(owner, add=True)
             raise
         self._probation.record(owner, add=response.seconds > self._limits.long_seconds)

@@ -14,7 +14,6 @@ from collections import Counter
 from collections.abc import AsyncIterator, Callable, Hashable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 import msgspec
 
@@ -35,8 +34,6 @@ _INHERITED_VARIABLES = (
 """The variables that Python needs to find its libraries. A worker inherits no others."""
 
 _MAX_RESPONSE_BYTES = 128 * 1024 * 1024
-
-ResponseT = TypeVar("ResponseT")
 
 
 class LimitExceeded(Exception):
@@ -85,7 +82,7 @@ class WorkerLimits:
 
 
 @dataclass(frozen=True)
-class Program(Generic[ResponseT]):
+class Program[ResponseT]:
     """The module that a worker runs, and the decoder of its responses.
 
     `log_loss` logs the unexpected loss of a worker. It takes a description, and whether the request was a retry.
@@ -125,7 +122,7 @@ class Probation:
             del self._remaining[next(iter(self._remaining))]
 
 
-class Worker(Generic[ResponseT]):
+class Worker[ResponseT]:
     """One worker process and its queue of requests. With `has_spare`, a second process stands by to replace it."""
 
     def __init__(

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Annotated, Any, cast
 
-from pydantic import AfterValidator, Field, create_model
+from pydantic import AfterValidator, BaseModel, Field, create_model
 
 from relay.domain.options import Declaration
-from relay.services.fields import M, Text, without_nul
+from relay.services.fields import Text, without_nul
 
 
 def validated_type(option: Declaration) -> Any:  # noqa: ANN401 - a type built at run time
@@ -23,7 +23,7 @@ def validated_type(option: Declaration) -> Any:  # noqa: ANN401 - a type built a
     return Annotated[option.value_type, lower_bound, Field(strict=True, le=option.maximum)]
 
 
-def add_fields(model: type[M], fields: Mapping[str, Any], order: Iterable[str]) -> type[M]:
+def add_fields[M: BaseModel](model: type[M], fields: Mapping[str, Any], order: Iterable[str]) -> type[M]:
     """Return a subclass of the model with more fields. `order` lists all field names, both old and new."""
     # Pydantic takes the order of the fields from the last base class, so add a base that only lists their names.
     placeholders: dict[str, Any] = dict.fromkeys(order, (Any, ...))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TypeVar, cast
+from typing import cast
 from uuid import UUID
 
 from relay.domain.auth.vendor_sources import PayloadLimit
@@ -46,8 +46,6 @@ from relay.store.search.events import EventSearch
 from relay.store.sources.rejections import RejectionStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
-
-S = TypeVar("S")
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,7 +124,7 @@ class ServiceDeps:
     credential_turn_seconds: float = 5.0
     rejection_retry_seconds: float = 10.0  # How long one call keeps retrying rejections.
 
-    def store(self, store_class: Callable[[Database], S]) -> S:
+    def store[S](self, store_class: Callable[[Database], S]) -> S:
         """Return this process's instance of a store, as in `deps.store(ReplayStore)`."""
         if store_class not in self._stores:
             self._stores[store_class] = store_class(self.database)

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import fields, is_dataclass, replace
 from functools import cache
 from ipaddress import ip_address
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 from urllib.parse import urlsplit
 
 from pydantic import BaseModel
@@ -21,8 +21,6 @@ from relay.domain.egress.masking import MASK
 from relay.transports.interface import Platforms
 from relay.transports.registry import CHAT_TRANSPORTS
 from relay.web.problems import Problem
-
-T = TypeVar("T")
 
 ERROR_FIELDS = frozenset(
     {"advice", "command", "detail", "last_error", "last_error_detail", "message", "reason", "state_reason", "warnings"}
@@ -82,12 +80,12 @@ def customer_problem(problem: Problem) -> Problem:
     return problem if reworded == problem else reworded
 
 
-def customer_result(result: T) -> T:
+def customer_result[T](result: T) -> T:
     """Reword the `ERROR_FIELDS` of a result and of the records in it. Parts without an error are not copied."""
     return cast("T", _visit(result, customer_text, ERROR_FIELDS))
 
 
-def without_chat_urls(result: T, platforms: Platforms) -> T:
+def without_chat_urls[T](result: T, platforms: Platforms) -> T:
     """Replace the operator's base URLs in a result's attempts and errors with those of the platforms themselves."""
     replacements = _chat_replacements(platforms)
     if not replacements:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Annotated, Any, Generic, TypeVar
+from typing import Annotated, Any, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
 from pydantic_core import PydanticKnownError
@@ -22,8 +22,6 @@ from relay.domain.open_enum import OpenEnum
 from relay.domain.times import parse_rfc_3339
 from relay.web import paging
 
-T = TypeVar("T")
-M = TypeVar("M", bound=BaseModel)
 JsonDict = dict[str, Any]
 
 EXAMPLE_RECEIPT = "rcp_019ad4f17c2a7b3c9d1e2f3a4b5c6d7e"
@@ -71,7 +69,7 @@ def isoformat(time: datetime | None) -> str | None:
     return None if time is None else time.isoformat()
 
 
-def without_duplicates(values: list[T]) -> list[T]:
+def without_duplicates[T](values: list[T]) -> list[T]:
     return list(dict.fromkeys(values))
 
 
@@ -166,7 +164,7 @@ class PageQuery(BaseModel):
 
 
 @dataclass(frozen=True, slots=True)
-class Idempotent(Generic[M]):
+class Idempotent[M: BaseModel]:
     """The result of a call that runs once per idempotency key.
 
     `body` is the stored result, as JSON. `replayed` is true if the result comes from an earlier call with the same key.
@@ -188,7 +186,8 @@ def _reject_unknown(value: OpenEnum) -> OpenEnum:
     return value
 
 
-Known = Annotated[T, AfterValidator(_reject_unknown)]
+_Enum = TypeVar("_Enum")  # A `type` statement would add a schema to the OpenAPI document.
+Known = Annotated[_Enum, AfterValidator(_reject_unknown)]
 """An `OpenEnum` in a request. Such an enum normally accepts unknown values.
 
 Here they are rejected, so that typos are not silently ignored.

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import TypeVar
 from uuid import UUID
 
 from pydantic import BaseModel, ValidationError
@@ -17,8 +16,6 @@ from relay.domain import ids
 from relay.domain.auth.references import is_reference
 from relay.domain.svix import ids as svix_ids
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, ProblemError, invalid, pointer, reject
-
-M = TypeVar("M", bound=BaseModel)
 
 MAX_ECHOED_CHARACTERS = 40
 
@@ -89,7 +86,7 @@ def parse_tenant_id(text: str) -> str:
     return text
 
 
-def parse_body(model: type[M], data: Mapping[str, object]) -> M:
+def parse_body[M: BaseModel](model: type[M], data: Mapping[str, object]) -> M:
     """Validate a request model. Raise `ProblemError` (`invalid`) with a JSON pointer for each invalid field."""
     try:
         return model.model_validate(data)
@@ -97,7 +94,7 @@ def parse_body(model: type[M], data: Mapping[str, object]) -> M:
         raise body_error(error.errors()) from None
 
 
-def parse_filter(model: type[M], data: Mapping[str, object]) -> M:
+def parse_filter[M: BaseModel](model: type[M], data: Mapping[str, object]) -> M:
     """Validate a query or filter model. Raise `ProblemError` (`bad_filter`) if it is invalid."""
     try:
         return model.model_validate(data)

@@ -168,7 +168,7 @@ async def example_warnings(ctx: Context, name: SchemaName, schema: bytes, exampl
     """Return a warning if a catalog example violates the schema."""
     try:
         errors = await ctx.deps.validators.validate(ctx.tenant, schema, example)
-    except (ValidationLimitExceeded, ProblemError):
+    except ValidationLimitExceeded, ProblemError:
         return [f"The example was not checked against {name}, because validation is too slow or busy."]
     return [f"The example does not match {name} at {error.pointer or '/'}: {error.detail}." for error in errors[:1]]
 

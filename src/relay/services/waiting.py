@@ -5,13 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Hashable
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from relay.domain import fair_share
 from relay.domain.runtime import Runtime
 from relay.web.problems import ErrorCode, reject
-
-K = TypeVar("K", bound=Hashable)
 
 POLL_SECONDS = 0.05
 
@@ -25,7 +23,7 @@ MAX_WAITERS = 1_000
 """
 
 
-class Watcher(Generic[K]):
+class Watcher[K: Hashable]:
     """Tracks this process's requests that wait for a key, such as a receipt ID. All waits end at shutdown.
 
     `ready_among` returns the keys that are ready. Each poll wakes up to `max_woken` waiters per key, oldest first.

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, fields
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
-from typing import Any, Literal, TypeVar, cast
+from typing import Any, Literal, cast
 
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.sso import Role
@@ -22,8 +22,6 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.breaker_policy import BreakerPolicy
 from relay.settings import parsers
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel, Network, SettingType
-
-T = TypeVar("T")
 
 DAY = 86_400
 MIB = 1_048_576
@@ -56,12 +54,12 @@ class SettingDefinition:
     about: str
 
 
-def setting(kind: SettingType[T], default: str, about: str, *, when_private: str | None = None) -> T:
+def setting[T](kind: SettingType[T], default: str, about: str, *, when_private: str | None = None) -> T:
     metadata = {"kind": kind, "default": default, "private_default": when_private, "about": about}
     return cast("T", field(metadata=metadata))
 
 
-def optional(kind: SettingType[T], unset: str, about: str) -> T | None:
+def optional[T](kind: SettingType[T], unset: str, about: str) -> T | None:
     """Declare an optional setting. `unset` describes the behavior without it."""
     return cast("T | None", field(metadata={"kind": kind, "unset": unset, "about": about}))
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 from pathlib import Path
-from typing import Final, Generic, Literal, TypeVar
+from typing import Final, Literal
 from urllib.parse import SplitResult, urlsplit
 
 from relay.domain.auth.key_strength import MAX_LENGTH, MIN_LENGTH, is_strong_key
@@ -26,9 +26,6 @@ from relay.domain.egress.url import parse_url
 from relay.domain.notices.addresses import check_address
 from relay.domain.url_authority import parse_authority
 from relay.settings import conninfo
-
-T = TypeVar("T")
-E = TypeVar("E", bound=StrEnum)
 
 Network = IPv4Network | IPv6Network
 
@@ -46,7 +43,7 @@ _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 
 
 @dataclass(frozen=True, slots=True)
-class SettingType(Generic[T]):
+class SettingType[T]:
     """A type of setting, with its parser and formatter."""
 
     # A description of the valid values, which completes the sentence "must be ...".
@@ -144,7 +141,7 @@ BOOLEAN: SettingType[bool] = SettingType(
 )
 
 
-def choice(members: type[E]) -> SettingType[E]:
+def choice[E: StrEnum](members: type[E]) -> SettingType[E]:
     """Return a setting type that accepts any of an enum's values, ignoring case."""
     names = [member.value for member in members]
     return SettingType(
@@ -178,7 +175,7 @@ def _items(text: str) -> list[str]:
     return [item.strip() for item in text.split(",") if item.strip()]
 
 
-def _parse_items(text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
+def _parse_items[T](text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
     """Parse a comma-separated list. Raises `InvalidItem` for the first invalid item."""
     items = []
     for item in _items(text):

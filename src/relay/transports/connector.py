@@ -9,13 +9,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.request import OutboundRequest, SendResult
-
-Outgoing_contra = TypeVar("Outgoing_contra", contravariant=True)
-AnyProtocol = TypeVar("AnyProtocol", bound=asyncio.Protocol)
 
 
 class SendFailed(Exception):
@@ -45,7 +42,7 @@ class Network(Protocol):
     def reject_token(self, token: Secret) -> None:
         """Have a token replaced because the server rejected it. This happens at most once a minute."""
 
-    async def connect(
+    async def connect[AnyProtocol: asyncio.Protocol](
         self, protocol: Callable[[], AnyProtocol], host: str, port: int, *, tls: bool, standard_ports: Collection[int]
     ) -> tuple[asyncio.Transport, AnyProtocol]:
         """Open a connection like `loop.create_connection`, with the endpoint's TLS options. Raises `SendFailed`.
@@ -54,10 +51,10 @@ class Network(Protocol):
         """
 
 
-class Connector(Protocol[Outgoing_contra]):
+class Connector[Outgoing](Protocol):
     """The sender for one revision of one endpoint. It connects on demand, also after losing its connection."""
 
-    async def send(self, outgoing: Outgoing_contra, /, *, deadline: float) -> SendResult:
+    async def send(self, outgoing: Outgoing, /, *, deadline: float) -> SendResult:
         """Make one attempt, concurrently with others. Build the result with `relay.domain.delivery.results`.
 
         If this overruns `deadline`, the dispatcher cancels it and records a timeout. It also drops the connections and

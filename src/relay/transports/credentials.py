@@ -12,12 +12,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import MISSING, dataclass, fields, replace
 from enum import StrEnum
-from typing import Any, Generic, TypeVar, get_args, get_type_hints
+from typing import Any, get_args, get_type_hints
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import CredentialValues
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,7 +51,7 @@ class CredentialField:
         return ("true",) if self.value_type is bool else ()
 
 
-class Credential(Generic[T]):
+class Credential[T]:
     """A credential object. `name` is its field in the API, and the dataclass's docstring describes it there."""
 
     def __init__(self, name: str, value_type: type[T], *, label: str) -> None:

@@ -83,7 +83,7 @@ async def with_chat_message(
         return replace(outcome, message=driver.finish_message(written.message, authorship), omitted=written.omitted)
     except MessageTooLarge as error:
         return ScriptFailure(FailureKind.INVALID_OUTPUT, str(error))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         # The output is not a message. The script engine allows larger numbers and deeper nesting than any chat service.
         return outcome
 

@@ -8,14 +8,11 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from functools import lru_cache
-from typing import TypeVar
 
 import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
 from relay.web.problems import ErrorCode, reject
-
-T = TypeVar("T")
 
 MAX_CONTENT_TYPE_LENGTH = 255
 
@@ -46,7 +43,7 @@ def json_content_type_error(value: bytes) -> str | None:
     return None
 
 
-def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
+def decode_json[T](decode: Callable[[bytes], T], body: bytes) -> T:
     """Decode the body with a msgspec decoder. Raises `ProblemError` (`malformed`) or `msgspec.ValidationError`."""
     check_utf8(body)  # The decoder does not check the strings that it skips.
     try:

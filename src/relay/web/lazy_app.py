@@ -7,11 +7,8 @@ import gc
 import sys
 import threading
 from collections.abc import Awaitable, Callable
-from typing import Generic, TypeVar
 
 from starlette.types import ASGIApp, Receive, Scope, Send
-
-T = TypeVar("T")
 
 SWITCH_SECONDS = 0.0002
 """How long the building thread may keep the event loop waiting for the GIL. Python's default is 5 ms."""
@@ -20,7 +17,7 @@ _building = threading.Lock()
 """Allows one build at a time, because a build changes settings of the whole process."""
 
 
-class LazyValue(Generic[T]):
+class LazyValue[T]:
     """A value that is built on first use. If that fails, as it may without file descriptors, the next use retries."""
 
     def __init__(self, build: Callable[[], T]) -> None:
@@ -51,7 +48,7 @@ class LazyApp(LazyValue[ASGIApp]):
         await self.app(scope, receive, send)
 
 
-def _build_in_thread(build: Callable[[], T]) -> asyncio.Future[T]:
+def _build_in_thread[T](build: Callable[[], T]) -> asyncio.Future[T]:
     """Start CPU-bound work that runs once per process and creates long-lived objects."""
 
     def run() -> T:

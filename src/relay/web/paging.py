@@ -12,7 +12,6 @@ from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Generic, TypeVar
 from uuid import UUID
 
 import msgspec
@@ -23,8 +22,6 @@ from relay.web.problems import ErrorCode, reject
 DEFAULT_LIMIT = 50
 MAX_LIMIT = 100
 
-T = TypeVar("T")
-P = TypeVar("P")
 
 _VERSION = b"\x02"
 _QUERY_DIGEST_BYTES = 8
@@ -32,7 +29,7 @@ _MAX_CURSOR_LENGTH = 256
 
 
 @dataclass(frozen=True, slots=True)
-class CursorCodec(Generic[P]):
+class CursorCodec[P]:
     """Functions that convert a position to bytes and back. `read` raises `ValueError` for invalid bytes."""
 
     write: Callable[[P], bytes]
@@ -41,13 +38,12 @@ class CursorCodec(Generic[P]):
 
 BY_ID: CursorCodec[UUID] = CursorCodec(lambda position: position.bytes, lambda raw: UUID(bytes=raw))
 
-M = TypeVar("M", bound=tuple[datetime, UUID])
 
 _TIMESTAMP_BYTES = 8
 _MICROSECOND = timedelta(microseconds=1)
 
 
-def by_timestamp(make: Callable[[datetime, UUID], M]) -> CursorCodec[M]:
+def by_timestamp[M: tuple[datetime, UUID]](make: Callable[[datetime, UUID], M]) -> CursorCodec[M]:
     """Return the codec for lists ordered by a timestamp, with microsecond precision, and then an id."""
 
     def write(position: M) -> bytes:
@@ -65,7 +61,7 @@ def by_timestamp(make: Callable[[datetime, UUID], M]) -> CursorCodec[M]:
 
 
 @dataclass(frozen=True, slots=True)
-class Paginator(Generic[P]):
+class Paginator[P]:
     """Creates and parses the page cursors of one list. A cursor is valid only for the same `name` and `filter`."""
 
     name: str
@@ -92,7 +88,7 @@ class Paginator(Generic[P]):
             "The cursor is not valid for this list and these filters. Start again without a cursor.",
         )
 
-    def page(self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
+    def page[T](self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
         """Return the first `limit` rows and the next page's cursor.
 
         Query `limit + 1` rows, so that a next page is detected.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from relay.wording.causes import cause
 from relay.wording.durations import exact_duration, readable_reason
@@ -10,7 +10,7 @@ from relay.wording.durations import exact_duration, readable_reason
 if TYPE_CHECKING:
     from relay.api_responses import DeliveryDetail, DeliveryShown, EndpointShown
 
-    Delivery: TypeAlias = DeliveryShown | DeliveryDetail
+    type Delivery = DeliveryShown | DeliveryDetail
 
 
 PAUSED = "paused"

@@ -12,7 +12,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 import asyncpg
@@ -67,8 +67,6 @@ from tests.support.claiming import claim_due
 from tests.support.credentials import CredentialFactory, make_authenticator
 from tests.support.reused_database import Pools
 from tests.support.runtime import EventRecorder, real_runtime
-
-_T = TypeVar("_T")
 
 JSON = ("Content-Type", "application/json")
 MAX_BODY_BYTES = 65_536
@@ -374,7 +372,7 @@ class Harness:
             self.app, method, path, headers=[*self.default_headers, JSON], body=json.dumps(value).encode()
         )
 
-    async def race_for_endpoints(self, *changes: Awaitable[_T]) -> list[_T]:
+    async def race_for_endpoints[T](self, *changes: Awaitable[T]) -> list[T]:
         """Hold the endpoint row locks until all changes are blocked on them. Raise `TimeoutError` at the deadline."""
         waiting = (
             "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"

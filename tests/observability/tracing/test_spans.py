@@ -54,7 +54,7 @@ def export(collector: Collector, *events: t.TelemetryEvent) -> list[Span]:
     return collector.spans
 
 
-def of_kind(spans: list[Span], kind: "Span.SpanKind.ValueType") -> Span:
+def of_kind(spans: list[Span], kind: Span.SpanKind.ValueType) -> Span:
     (span,) = [each for each in spans if each.kind == kind]
     return span
 

@@ -52,7 +52,7 @@ async def running_caddy(directory, url):
             trust = ssl.create_default_context(cafile=directory / ROOT_CERTIFICATE)
             async with httpx.AsyncClient(verify=trust, trust_env=False, timeout=START_SECONDS) as client:
                 return await client.get(f"{url}/readyz")
-        except (OSError, httpx.ConnectError):
+        except OSError, httpx.ConnectError:
             return False
 
     try:

@@ -19,7 +19,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote
 
 import httpx
@@ -44,8 +44,6 @@ DEADLINE = 120.0
 STOP_SECONDS = 60.0
 ROLE, PASSWORD = "relay", "not-a-secret"
 SUPERUSER = "postgres"
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -308,7 +306,7 @@ class PatroniCluster(ServerGroup):
         shutil.copyfile(OPS / "patroni.yml", directory / "10-patroni.yml")
         (directory / "20-node.yml").write_text(json.dumps(own))  # JSON is valid YAML.
 
-    async def _eventually(self, check: Callable[[], Awaitable[T]], description: str) -> T:
+    async def _eventually[T](self, check: Callable[[], Awaitable[T]], description: str) -> T:
         """Call `eventually`, and add the nodes' log tails to a timeout error."""
         try:
             return await eventually(check, DEADLINE, description)

@@ -131,7 +131,7 @@ def remove_if_abandoned(directory: Path) -> None:
         for path in (*held, *(layout.lock for layout in layouts)):
             try:
                 lock = FileLock(path)
-            except (OSError, ServerInUse):  # It is another user's, still being created, or in use.
+            except OSError, ServerInUse:  # It is another user's, still being created, or in use.
                 return
             locks.callback(lock.release)
         for layout in layouts:

@@ -36,7 +36,7 @@ class ReceivedRequest:
 class Peer:
     """The server's end of one connection. `number` counts connections from 0."""
 
-    def __init__(self, server: "ScriptedServer", sock: socket.socket, number: int) -> None:
+    def __init__(self, server: ScriptedServer, sock: socket.socket, number: int) -> None:
         self.server = server
         self.socket = sock
         self.number = number
@@ -222,7 +222,7 @@ class ScriptedServer:
                 sock = self._tls.wrap_socket(sock, server_side=True)
                 self._sockets.append(sock)
             self._script(Peer(self, sock, number))
-        except (ConnectionError, ssl.SSLError):
+        except ConnectionError, ssl.SSLError:
             pass  # The client may disconnect at any time.
         except OSError as error:
             if not self.stopping.is_set():

@@ -135,7 +135,7 @@ class StreamServer:
             return bool(self.client.ping())
         except redis.AuthenticationError:  # It is up and requires a password.
             return True
-        except (redis.ConnectionError, redis.TimeoutError):
+        except redis.ConnectionError, redis.TimeoutError:
             return False
 
     def _wait_until_ready(self) -> None:

@@ -21,7 +21,7 @@ def enqueues():
     def enqueues(event):
         try:
             outbox.enqueue(db, **event)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             return False
         return True
 
@@ -45,7 +45,7 @@ def sql_enqueues(db, event):
     try:
         sql_enqueue(db, **event)
     # The last two are a value that is not text, and a payload that is nested too deeply.
-    except (psycopg.DataError, UnicodeError, psycopg.errors.UndefinedFunction, psycopg.errors.StatementTooComplex):
+    except psycopg.DataError, UnicodeError, psycopg.errors.UndefinedFunction, psycopg.errors.StatementTooComplex:
         return False
     return True
 

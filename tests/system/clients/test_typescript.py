@@ -6,7 +6,6 @@ The programs in `typescript/` contain most of the assertions.
 import json
 import re
 import shutil
-import sys
 from contextlib import ExitStack
 from pathlib import Path
 

@@ -61,7 +61,7 @@ def take_rows(db):
 def python_enqueues(db, event):
     try:
         outbox.enqueue(db, **event)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return True
 

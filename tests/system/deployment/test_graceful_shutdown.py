@@ -133,7 +133,7 @@ async def _stop_during_a_request(gateway):
             try:
                 async with await RawConnection.connect(gateway.url):
                     return False
-            except (ConnectionRefusedError, ConnectionResetError):  # Closing the listener resets queued connections.
+            except ConnectionRefusedError, ConnectionResetError:  # Closing the listener resets queued connections.
                 return True
 
         await eventually(drains, DEADLINE, "the gateway has stopped listening")

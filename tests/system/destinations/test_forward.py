@@ -5,9 +5,9 @@ import json
 import random
 import resource
 from contextlib import AsyncExitStack, suppress
+from functools import reduce
 from uuid import uuid4
 
-from functools import reduce
 import pika
 import pytest
 

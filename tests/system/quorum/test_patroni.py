@@ -106,7 +106,7 @@ class OpenLoop:
         async with self._slots:
             try:
                 reply = await post_once(self.url, event, REQUEST_SECONDS)
-            except (OSError, TimeoutError):
+            except OSError, TimeoutError:
                 self.lost_responses += 1
                 return False
         if reply.status == 202:

@@ -90,7 +90,7 @@ class TlsGateway:
         try:
             async with await self.connect(client) as wire:
                 await wire.exchange(event_request(bearer(self.admin.secret)))
-        except (ConnectionClosed, OSError):
+        except ConnectionClosed, OSError:
             return not await self.harness.count("journal")
         return False
 

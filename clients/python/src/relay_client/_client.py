@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 import httpx
 
@@ -21,8 +21,6 @@ from relay_client._errors import APIError
 from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message
 from relay_client._operations import Operation, Operations, Step
-
-T = TypeVar("T")
 
 
 class Relay:
@@ -187,7 +185,7 @@ class Relay:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _run(self, operation: Operation[T]) -> T:
+    def _run[T](self, operation: Operation[T]) -> T:
         try:
             step = next(operation)
             while True:
@@ -344,7 +342,7 @@ class AsyncRelay:
     async def __aexit__(self, *_: object) -> None:
         await self.aclose()
 
-    async def _run(self, operation: Operation[T]) -> T:
+    async def _run[T](self, operation: Operation[T]) -> T:
         try:
             step = next(operation)
             while True:

@@ -19,12 +19,10 @@ import os
 import threading
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from http.cookiejar import CookieJar
-from typing import Any, NamedTuple, Self, TypeVar
+from typing import Any, NamedTuple, Self
 
 # Import the classes themselves, because an application's tests may later replace them with mocks.
 from httpx import AsyncBaseTransport, AsyncClient, AsyncHTTPTransport, BaseTransport, Client, HTTPTransport
-
-C = TypeVar("C", Client, AsyncClient)
 
 _MAX_STOPPED_LOOPS = 32
 """Limits the sockets of an application that abandons event loops without closing them."""
@@ -50,7 +48,7 @@ def _process() -> tuple[int, int]:
     return os.getpid(), len(_forks)
 
 
-def default_client(kind: Callable[[], C]) -> C:
+def default_client[C: (Client, AsyncClient)](kind: Callable[[], C]) -> C:
     """Create an HTTP client whose pickle or deep copy is a new client.
 
     A subclass would escape an application's patch of `httpx.Client`, so its tests would send real events.
@@ -141,10 +139,10 @@ class _SyncPools(_Pools):
 
 class _LoopPool(NamedTuple):
     pool: Any
-    closer: AsyncGenerator[None, None]
+    closer: AsyncGenerator[None]
 
 
-async def _closer(pool: Any) -> AsyncGenerator[None, None]:
+async def _closer(pool: Any) -> AsyncGenerator[None]:
     """Close the pool on its own loop. asyncio finishes a started generator at shutdown, or when it is discarded."""
     process = _process()
     try:

@@ -11,11 +11,9 @@ import inspect
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from relay_client._orm_rows import flush_session
-
-T = TypeVar("T")
 
 
 class AsyncConnection(Protocol):
@@ -51,7 +49,9 @@ class Query:
         return [statement % names for statement in statements]
 
 
-def execute(connection: Any, query: Query, result: Callable[[list[tuple[Any, ...]]], T]) -> T | Coroutine[Any, Any, T]:
+def execute[T](
+    connection: Any, query: Query, result: Callable[[list[tuple[Any, ...]]], T]
+) -> T | Coroutine[Any, Any, T]:
     """Run the query, and return `result` of its rows."""
 
     def finish(rows: Sequence[Any]) -> T:

@@ -25,7 +25,7 @@ def warn_if_encoded_twice(event_type: str, body: bytes) -> None:
 def _contains_json(string: bytes) -> bool:
     try:
         _decoder.decode(_decoder.raw_decode(string.decode())[0])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     return True
 

@@ -18,10 +18,10 @@ from decimal import Decimal
 from enum import Enum
 from functools import partial
 from json.encoder import encode_basestring
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
-Encoder: TypeAlias = Callable[[Any], object] | type[json.JSONEncoder]
+type Encoder = Callable[[Any], object] | type[json.JSONEncoder]
 """A function like the `default` of `json.dumps`, or a class that has one."""
 
 
@@ -229,5 +229,5 @@ def _restore(dumped: object, exact: object) -> object:
         originals = {str(member): member for member in exact}
         return _Unordered([_restore(member, originals.get(str(member))) for member in dumped])
     if isinstance(dumped, list) and isinstance(exact, list | tuple | deque) and len(dumped) == len(exact):
-        return list(map(_restore, dumped, exact))
+        return list(map(_restore, dumped, exact, strict=True))
     return dumped

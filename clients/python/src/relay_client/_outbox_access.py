@@ -72,7 +72,7 @@ def _evaluate(query: RunQuery, condition: str, *, reads_columns: bool) -> Reach:
     try:
         [(is_allowed,)] = query(f"select ({condition})")
         reach = Reach.ALL if is_allowed else Reach.NONE
-    except (psycopg.ProgrammingError, psycopg.DataError, psycopg.IntegrityError):
+    except psycopg.ProgrammingError, psycopg.DataError, psycopg.IntegrityError:
         # The condition may name a schema that only the policy itself can use.
         query("rollback to policy")
         reach = Reach.SOME

@@ -3,11 +3,11 @@
 # ruff: noqa: D101 - the API reference describes them
 
 from datetime import datetime
-from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict
 
-TenantKind: TypeAlias = Literal["standard", "organization", "customer"]
+type TenantKind = Literal["standard", "organization", "customer"]
 
-Unrouted: TypeAlias = Literal["dead_letter", "close"]
+type Unrouted = Literal["dead_letter", "close"]
 
 
 class TenantLimits(TypedDict):
@@ -88,7 +88,7 @@ class ListTenantsQuery(TypedDict):
     search: NotRequired[str]
 
 
-Transport: TypeAlias = Literal[
+type Transport = Literal[
     "http",
     "telegram",
     "discord",
@@ -120,9 +120,9 @@ class RetryRule(TypedDict):
     window_seconds: NotRequired[float]
 
 
-AckMode: TypeAlias = Literal["response", "explicit"]
+type AckMode = Literal["response", "explicit"]
 
-SignatureProfile: TypeAlias = Literal["relay", "standard", "svix", "stripe", "github", "ed25519", "none"]
+type SignatureProfile = Literal["relay", "standard", "svix", "stripe", "github", "ed25519", "none"]
 
 
 class AwsGiven(TypedDict):
@@ -133,7 +133,7 @@ class AwsGiven(TypedDict):
     use_relay_identity: NotRequired[bool | None]
 
 
-LoginMechanism: TypeAlias = Literal["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
+type LoginMechanism = Literal["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
 
 
 class LoginGiven(TypedDict):
@@ -177,19 +177,19 @@ class EndpointHmac(TypedDict):
     rotation: NotRequired[Literal["single", "list", "shared_prefix"]]
 
 
-RetryOn: TypeAlias = Literal["transient", "any", "all"]
+type RetryOn = Literal["transient", "any", "all"]
 
-WhenDisabled: TypeAlias = Literal["hold", "skip"]
+type WhenDisabled = Literal["hold", "skip"]
 
-BreakerHolds: TypeAlias = Literal["retries", "all"]
+type BreakerHolds = Literal["retries", "all"]
 
-Ordering: TypeAlias = Literal["none", "key", "endpoint"]
+type Ordering = Literal["none", "key", "endpoint"]
 
-OnDeadLetter: TypeAlias = Literal["block", "skip"]
+type OnDeadLetter = Literal["block", "skip"]
 
-HttpMethod: TypeAlias = Literal["POST", "PUT", "PATCH"]
+type HttpMethod = Literal["POST", "PUT", "PATCH"]
 
-HttpVersion: TypeAlias = Literal["auto", "1.1"]
+type HttpVersion = Literal["auto", "1.1"]
 
 
 class EndpointNew(TypedDict):
@@ -285,9 +285,9 @@ class OAuth2Shown(TypedDict):
     params: dict[str, str]
 
 
-EndpointState: TypeAlias = Literal["active", "paused", "disabled"]
+type EndpointState = Literal["active", "paused", "disabled"]
 
-HealthStatus: TypeAlias = Literal["ok", "failing", "unknown"]
+type HealthStatus = Literal["ok", "failing", "unknown"]
 
 
 class EndpointCreated(TypedDict):
@@ -653,7 +653,7 @@ class RequestPreview(TypedDict):
     body: str
 
 
-FailureKind: TypeAlias = Literal[
+type FailureKind = Literal[
     "exception", "time_limit", "memory_limit", "invalid_payload", "invalid_output", "unsupported"
 ]
 
@@ -676,7 +676,7 @@ class TransformationTested(TypedDict):
     error: TransformationError | None
 
 
-DeliveryState: TypeAlias = Literal[
+type DeliveryState = Literal[
     "scheduled", "pending", "retrying", "delivered", "dead", "discarded", "canceled", "replaced"
 ]
 
@@ -688,7 +688,7 @@ class ListDeliveriesQuery(TypedDict):
     status: NotRequired[Literal["pending", "in_flight", "delivered", "dead", "failed"]]
 
 
-CanceledBy: TypeAlias = Literal["transformation", "user", "newer_event"]
+type CanceledBy = Literal["transformation", "user", "newer_event"]
 
 
 class AwaitedEventShown(TypedDict):
@@ -697,7 +697,7 @@ class AwaitedEventShown(TypedDict):
     delivery_id: str
 
 
-DeadReason: TypeAlias = Literal[
+type DeadReason = Literal[
     "exhausted",
     "permanent_failure",
     "refused",
@@ -714,7 +714,7 @@ DeadReason: TypeAlias = Literal[
     "unfilterable",
 ]
 
-Boundary: TypeAlias = Literal["B1", "B2", "B3", "B4"]
+type Boundary = Literal["B1", "B2", "B3", "B4"]
 
 
 class EndpointDelivery(TypedDict):
@@ -835,9 +835,7 @@ class PortalSessionCreated(TypedDict):
     expires_at: str
 
 
-ReceiptOutcome: TypeAlias = Literal[
-    "delivered", "delivered_after_redrive", "closed_incomplete", "expired", "no_subscribers"
-]
+type ReceiptOutcome = Literal["delivered", "delivered_after_redrive", "closed_incomplete", "expired", "no_subscribers"]
 
 
 class DeliveryShown(TypedDict):
@@ -866,7 +864,7 @@ class DeliveryShown(TypedDict):
     attempts: int
 
 
-TimelineWhat: TypeAlias = Literal[
+type TimelineWhat = Literal[
     "checked",
     "receipt_assigned",
     "committed",
@@ -898,7 +896,7 @@ class SearchMatch(TypedDict):
     whole: bool
 
 
-DiagnosisCode: TypeAlias = Literal[
+type DiagnosisCode = Literal[
     "event_canceled",
     "permanent_failure",
     "exhausted",
@@ -1062,7 +1060,7 @@ class SourceHmac(TypedDict):
     key_encoding: NotRequired[Literal["text", "hex", "base64"]]
 
 
-Proof: TypeAlias = Literal["bearer", "hmac", "mtls"]
+type Proof = Literal["bearer", "hmac", "mtls"]
 
 
 class SourceNew(TypedDict):

@@ -20,7 +20,7 @@ def status_file(settings: Settings) -> Path:
 def find_copy_problem(settings: Settings, now: datetime) -> str | None:
     try:
         status = status_file(settings).stat()
-    except (FileNotFoundError, NotADirectoryError, PermissionError):  # An external database needs no data directory.
+    except FileNotFoundError, NotADirectoryError, PermissionError:  # An external database needs no data directory.
         return None
     if status.st_size:
         return "The off-site copy failed. For the cause, run `journalctl -u relay-copy` on the server."

@@ -9,15 +9,12 @@ from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from relay.admin.backup.programs import format_size
 from relay.admin.threads import DaemonThreadExecutor
 from relay.portability.atomic_files import atomic_file
 from relay.process.errors import CannotRun
 from relay.store.disk.volume import Volume
-
-T = TypeVar("T")
 
 STALL_SECONDS = 600.0
 """The time limit for one file operation. A daily backup also fails if it writes nothing for this long.
@@ -68,7 +65,7 @@ async def new_file_in_thread(path: Path, *, prefix: str) -> AsyncIterator[Path]:
     await in_thread(partial(manager.__exit__, None, None, None))
 
 
-async def in_thread(work: Callable[[], T]) -> T:
+async def in_thread[T](work: Callable[[], T]) -> T:
     """Run a file operation, and raise `CannotRun` if it hangs."""
     deadline = asyncio.timeout(STALL_SECONDS)
     try:

@@ -120,7 +120,7 @@ async def _lacks_database(settings: Settings) -> bool:
             await asyncio.to_thread(find_installation, settings)
     except NoDatabase:
         return True
-    except (CannotRun, SettingsError, TimeoutError):
+    except CannotRun, SettingsError, TimeoutError:
         return False  # The `database` check reports this.
     return False
 

@@ -47,7 +47,7 @@ async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -
         messages = await broker.peek(MAX_MESSAGES_COMPARED)
         deliveries = {delivery for message in messages for delivery in message.deliveries}
         foreign = await Queue(database, database).unknown_ids(list(deliveries)) if deliveries else []
-    except (BrokerUnavailable, StoreUnavailable):
+    except BrokerUnavailable, StoreUnavailable:
         return ()  # Other checks report the outage.
     finally:
         await broker.close()

@@ -9,7 +9,7 @@ import asyncio
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 from urllib.parse import urlencode
 
 import httpx
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
     )
 
 
-Item = TypeVar("Item")
 Query = Mapping[str, str]
 
 REQUEST_SECONDS = 10.0
@@ -50,14 +49,14 @@ class Get(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Listing(Generic[Item]):
+class Listing[Item]:
     """The items that were read, and whether the list has no others."""
 
     items: Sequence[Item]
     is_complete: bool
 
 
-def until_timeout(items: Iterable[Item], seconds: float) -> Iterator[Item]:
+def until_timeout[Item](items: Iterable[Item], seconds: float) -> Iterator[Item]:
     """Yield the items, and stop early once the loop over them has run for `seconds`."""
     deadline = time.monotonic() + seconds
     for item in items:

@@ -101,6 +101,6 @@ def _readiness_findings(url: str, checks: Mapping[str, str]) -> Findings:
 def _clock_findings(response: httpx.Response, sent_at: datetime, received_at: datetime) -> tuple[Finding, ...]:
     try:
         remote_time = parsedate_to_datetime(response.headers["date"])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return (warning("gateway clock", "The response has no Date header. A proxy may have removed it."),)
     return (compare_clocks("gateway", (remote_time, remote_time + _DATE_PRECISION), sent_at, received_at),)

@@ -159,7 +159,7 @@ def _port_in_use_finding(
             verify=False,  # noqa: S501 - The request only identifies the listener and sends no secrets.
         )
         is_relay = response.json()["status"] == response.status_code and "code" in response.json()
-    except (httpx.HTTPError, KeyError, ValueError, TypeError):
+    except httpx.HTTPError, KeyError, ValueError, TypeError:
         is_relay = False
     if is_relay:
         return ok(check, f"Relay is listening at {url}")  # Other addresses that `bind` covers are not checked.

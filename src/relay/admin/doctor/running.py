@@ -43,7 +43,7 @@ async def read_running_settings(shell: Settings) -> RunningSettings:
         ):
             await check_migrated(database)
             return merge_settings(shell, await running_service_settings(database))
-    except (CannotRun, SettingsError, StoreUnavailable, NotMigrated, TimeoutError):
+    except CannotRun, SettingsError, StoreUnavailable, NotMigrated, TimeoutError:
         return RunningSettings(shell)  # The `database` and `schema` checks report these errors.
 
 

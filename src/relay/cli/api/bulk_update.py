@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Literal, NamedTuple
 from urllib.parse import quote, urlencode
 
 from relay.api_client import PAGE_SIZE, ApiClient, ApiError, NoResponse
@@ -30,7 +30,6 @@ from relay.domain.events.routing import ALL
 if TYPE_CHECKING:
     from relay.api_responses import EndpointPage, EndpointShown, SourceShown, TenantShown
 
-T = TypeVar("T")
 
 Outcome = Literal["updated", "unchanged", "skipped"]
 
@@ -179,7 +178,7 @@ class BulkUpdate:
         old_warnings = before.get("warnings", [])
         return "updated", [warning for warning in after.get("warnings", []) if warning not in old_warnings]
 
-    def _retrying(self, request: Callable[[], T]) -> T:
+    def _retrying[T](self, request: Callable[[], T]) -> T:
         """Retry a request after temporary errors. Raise `CommandFailed` if the whole command must stop."""
         retries = 0
         while True:

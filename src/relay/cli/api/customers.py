@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from http import HTTPStatus
 from json import loads
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 
 import click
@@ -53,7 +53,6 @@ if TYPE_CHECKING:
         | KeyShown
         | SourceShown
     )
-    Row = TypeVar("Row", bound=Resource)
 
 MAX_NAMED = 200
 """Maximum number of tenants without a uid to name. Each takes one request."""
@@ -62,7 +61,7 @@ _HINT_TIMEOUT_SECONDS = 3.0
 """The timeout of an optional lookup. It is short, because a script that gives up on `relay send` may send twice."""
 
 
-def tenant_columns(relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> Columns[Row]:
+def tenant_columns[Row: Resource](relay: ApiClient, streams: Streams, rows: Sequence[Row]) -> Columns[Row]:
     """Return the first columns of a table that spans tenants.
 
     `customer` is a uid, or a name if there is no uid. A tenant that is not a customer is marked with its kind.

@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 import time
-from typing import TypeVar
 from uuid import uuid4
 
 from relay.api_client import ApiClient, ApiError, NoResponse, Unreachable
 from relay.command_errors import CommandFailed
-
-Response = TypeVar("Response")
 
 RETRY_DELAYS_SECONDS = (0.5, 1.0, 2.0, 4.0)
 
 _RETRYABLE_STATUSES = frozenset({502, 503, 504})
 
 
-def post_idempotent(relay: ApiClient, path: str, body: object) -> Response:  # type: ignore[type-var]  # The caller names the type.
+def post_idempotent[Response](relay: ApiClient, path: str, body: object) -> Response:  # type: ignore[type-var]  # The caller names the type.
     """POST with a new idempotency key, and retry transient failures with the same key.
 
     Raise `CommandFailed` if the request fails. If the first attempt cannot connect, it is not retried.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from math import inf
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 from relay.api_client import ApiClient
 from relay.cli.output.progress import ProgressBar
@@ -15,10 +15,8 @@ if TYPE_CHECKING:
 
 POLL_SECONDS = 0.25
 
-Job = TypeVar("Job", bound="ReplayShown | RecoveryShown | ErasureShown")
 
-
-def watch_job(
+def watch_job[Job: "ReplayShown | RecoveryShown | ErasureShown"](
     relay: ApiClient, streams: Streams, path: str, job: Job, label: str, *, stalled_seconds: float = inf
 ) -> Job:
     """Show a progress bar until the job at `path` ends, or waits for a deadline. Return its last state.

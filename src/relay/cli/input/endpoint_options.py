@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -27,8 +27,6 @@ from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import SECTIONS, Option
 from relay.transports.credentials import CredentialField
 from relay.transports.registry import CREDENTIALS, describe_default
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
     "max_attempts": click.INT,
@@ -131,7 +129,7 @@ def help_sections() -> HelpSections:
     return sections
 
 
-def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
+def endpoint_options[F: Callable[..., Any]](*, defaults: bool) -> Callable[[F], F]:
     """Add the flags that `create` and `update` share. With `defaults`, their help includes the default values."""
 
     def describe(text: str, default: str) -> str:
@@ -208,7 +206,7 @@ class _Delay(WholeSeconds):
         return seconds
 
 
-def _request_flags() -> list[Callable[[F], F]]:
+def _request_flags[F: Callable[..., Any]]() -> list[Callable[[F], F]]:
     return [
         click.option(
             "--header", "headers", multiple=True, metavar="NAME:VALUE", help="A custom header. Can be repeated."
@@ -248,7 +246,7 @@ def _request_flags() -> list[Callable[[F], F]]:
     ]
 
 
-def _credential_flags() -> list[Callable[[F], F]]:
+def _credential_flags[F: Callable[..., Any]]() -> list[Callable[[F], F]]:
     return [
         _file_option("--tls-ca", "PEM file with the certificate authorities to trust for this endpoint."),
         _file_option("--tls-client-certificate", "PEM file with the client certificate for mutual TLS."),
@@ -270,7 +268,7 @@ def _credential_flags() -> list[Callable[[F], F]]:
     ]
 
 
-def _declared_flag(flag: str, field: CredentialField) -> Callable[[F], F]:
+def _declared_flag[F: Callable[..., Any]](flag: str, field: CredentialField) -> Callable[[F], F]:
     if field.is_secret:
         return _file_option(flag, field.description)
     if field.value_type is bool:
@@ -278,11 +276,11 @@ def _declared_flag(flag: str, field: CredentialField) -> Callable[[F], F]:
     return click.option(flag, type=click.Choice(field.choices) if field.choices else str, help=field.description)
 
 
-def secret_option(help_text: str) -> Callable[[F], F]:
+def secret_option[F: Callable[..., Any]](help_text: str) -> Callable[[F], F]:
     return _file_option("--secret-file", help_text)
 
 
-def _file_option(flag: str, help_text: str) -> Callable[[F], F]:
+def _file_option[F: Callable[..., Any]](flag: str, help_text: str) -> Callable[[F], F]:
     return click.option(flag, type=click.Path(allow_dash=True), metavar="FILE|-", help=help_text)
 
 

@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import BinaryIO, TypeVar
+from typing import BinaryIO
 
 import click
 
 from relay.cli.input.stdin import open_stdin
 from relay.cli.output.streams import Streams
 from relay.domain.files.text import InvalidFile, decode_pem, decode_secret, decode_text
-
-T = TypeVar("T")
 
 _CHUNK_BYTES = 1024 * 1024
 
@@ -46,7 +44,7 @@ def _reading(file: str, streams: Streams) -> Iterator[BinaryIO]:
         raise click.UsageError(f"Cannot read {display_name(file)}: {error.strerror}.") from error
 
 
-def read_file(file: str, decode: Callable[[bytes], T], streams: Streams) -> T:
+def read_file[T](file: str, decode: Callable[[bytes], T], streams: Streams) -> T:
     """Read a file with a decoder from `relay.domain.files`. Raise `click.UsageError` with the cause and the line."""
     try:
         return decode(read_bytes(file, streams))

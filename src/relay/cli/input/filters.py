@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 import msgspec
@@ -12,10 +12,8 @@ from relay.cli.input.files import read_file
 from relay.cli.output.streams import Streams
 from relay.domain.files.json_text import decode_json
 
-F = TypeVar("F", bound=Callable[..., Any])
 
-
-def filter_options(command: F) -> F:
+def filter_options[F: Callable[..., Any]](command: F) -> F:
     """Add `--filter` and `--filter-file`, as the arguments `filter_text` and `filter_file`."""
     text = click.option(
         "--filter",

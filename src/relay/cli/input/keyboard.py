@@ -49,7 +49,7 @@ class Keyboard:
         try:
             self.capture()
             return os.read(self._descriptor, 1024) if select.select([self._descriptor], [], [], 0)[0] else b""
-        except (OSError, termios.error):  # The terminal was closed.
+        except OSError, termios.error:  # The terminal was closed.
             return b""
 
     def capture(self) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import fields
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -18,8 +18,6 @@ from relay.cli.input.options import FiniteFloat, options, parse_pairs
 from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, OWN_SIGNATURE, hmac_flags, read_hmac
 from relay.domain.auth.tenants import LIMITS, SETTINGS, Setting, TenantConfig, TenantKind, nest_limits
 from relay.domain.endpoints.config import FORMAT_FIELDS, OPTIONS
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 KINDS = click.Choice([kind.value for kind in TenantKind])
 
@@ -109,7 +107,7 @@ _NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas", "chat_tran
 }
 
 
-def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
+def settings_options[F: Callable[..., Any]](*, for_customer: bool = False) -> Callable[[F], F]:
     """Add the options for a tenant's settings, in the order of `TenantConfig`."""
     names = set(_OPTIONS)
     if for_customer:
@@ -133,7 +131,7 @@ def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str,
     if "endpoint_defaults" in body:
         try:
             body["endpoint_defaults"] = json.loads(body["endpoint_defaults"])
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise click.BadParameter("It is not valid JSON.", param_hint="--endpoint-defaults") from None
     _add_signature_format(body, read_hmac(given), current_hmac)
     if body.get("notification_emails") == ("none",):

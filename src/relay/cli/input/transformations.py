@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 import msgspec
@@ -13,10 +13,8 @@ from relay.cli.output.streams import Streams
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile, decode_script
 
-F = TypeVar("F", bound=Callable[..., Any])
 
-
-def transformation_options(command: F) -> F:
+def transformation_options[F: Callable[..., Any]](command: F) -> F:
     for flag, text in (
         ("--variables-file", "JSON file with all values of the script's `webhook.env`."),
         ("--transformation-file", "JavaScript file that declares `handler(webhook)`."),

@@ -7,7 +7,7 @@ endpoints share them. The `*_FIELD_OPTIONS` tables map request fields to flags, 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 
@@ -25,8 +25,6 @@ from relay.domain.vendors.option_fields import (
     OptionField,
 )
 
-F = TypeVar("F", bound=Callable[..., Any])
-
 # Every kind of source has `--type-from`, so the commands declare it.
 _FIELDS = [field for field in FIELDS if field.name != "type_from"]
 
@@ -35,7 +33,7 @@ def _flag(name: str) -> str:
     return "--" + name.replace("_", "-")
 
 
-def _option(field: OptionField, prefix: str = "") -> Callable[[F], F]:
+def _option[F: Callable[..., Any]](field: OptionField, prefix: str = "") -> Callable[[F], F]:
     flag = _flag(prefix + field.name)
     if field.kind is bool:
         return click.option(f"{flag}/--no-{flag[2:]}", default=None, help=field.help)
@@ -114,7 +112,7 @@ _FLAGS = (
 )
 
 
-def vendor_options(command: F) -> F:
+def vendor_options[F: Callable[..., Any]](command: F) -> F:
     for flag in reversed(_FLAGS):
         command = flag(command)
     return command

@@ -26,7 +26,7 @@ from relay.transports.registry import DRIVERS
 def _parse_json(text: str) -> object:
     try:
         return json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise click.BadParameter("The value is not valid JSON.") from None
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 from rich import box
 from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
@@ -22,9 +22,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.wrapping import no_wrap
 
-Item = TypeVar("Item", bound=Mapping[str, object])
-
-Columns: TypeAlias = Mapping[str, Callable[[Item], object]]
+type Columns[Item: Mapping[str, object]] = Mapping[str, Callable[[Item], object]]
 """The title of each column, with the function that returns an item's value in it."""
 
 EMPTY_CELL = "-"
@@ -217,7 +215,7 @@ def table(
     )
 
 
-def show_list(
+def show_list[Item: Mapping[str, object]](
     streams: Streams,
     items: Sequence[Item],
     empty: str,
@@ -234,7 +232,7 @@ def show_list(
         show(streams, table(list(columns), rows, **layout))
 
 
-def _row_values(item: Item, columns: Columns[Item]) -> list[object]:
+def _row_values[Item: Mapping[str, object]](item: Item, columns: Columns[Item]) -> list[object]:
     return [value_of(item) for value_of in columns.values()]
 
 

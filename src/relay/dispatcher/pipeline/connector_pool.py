@@ -24,7 +24,7 @@ from relay.domain.delivery import results
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
 from relay.domain.endpoints.config import TlsOptions
 from relay.net.dialer import Dialer, Target
-from relay.transports.connector import AnyProtocol, Connector, SendFailed
+from relay.transports.connector import Connector, SendFailed
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,7 @@ class PoolEntry:
         assert self.endpoint.tokens is not None, "the endpoint has no `oauth2` option"
         self.endpoint.tokens.reject(token, self.clock())
 
-    async def connect(
+    async def connect[AnyProtocol: asyncio.Protocol](
         self, protocol: Callable[[], AnyProtocol], host: str, port: int, *, tls: bool, standard_ports: Collection[int]
     ) -> tuple[asyncio.Transport, AnyProtocol]:
         self._require_usable()

@@ -11,7 +11,7 @@ import asyncio
 import math
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
-from typing import NamedTuple, TypeAlias, cast
+from typing import NamedTuple, cast
 
 from relay.dispatcher.pipeline.connector_pool import DEFAULT_LIMITS, ConnectorPool, PoolEntry, PoolLimits
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
@@ -37,7 +37,7 @@ _suspects_pool = ContextVar("suspects_pool", default=False)  # Set by an attempt
 
 CompletedSend = tuple[InFlightDelivery, SendResult]
 
-Requester: TypeAlias = "InFlightDelivery | asyncio.Future[SendResult]"
+type Requester = "InFlightDelivery | asyncio.Future[SendResult]"
 """The recipient of a request's result: the delivery itself, or a future that a connector is waiting for."""
 
 OnResults = Callable[[Sequence[tuple[Requester, SendResult]]], None]

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 from uuid import UUID
 
 from relay.domain import ids
@@ -300,10 +300,6 @@ class _SourceIndex:
                 self.by_url[credential.url_sha256] = (vendor, credential.until)
 
 
-_K = TypeVar("_K")
-_V = TypeVar("_V")
-
-
-def _replace(table: SharedMap[_K, _V], old: Iterable[_K], new: Mapping[_K, _V]) -> SharedMap[_K, _V]:
+def _replace[K, V](table: SharedMap[K, V], old: Iterable[K], new: Mapping[K, V]) -> SharedMap[K, V]:
     """Return a copy of the table without the `old` keys, and with the `new` entries."""
     return table.with_changes({**dict.fromkeys(old), **new})

@@ -149,6 +149,6 @@ def json_object(body: bytes) -> dict[str, object]:
     """Parse a JSON object. Any other body gives an empty one."""
     try:
         value = json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return value if isinstance(value, dict) else {}

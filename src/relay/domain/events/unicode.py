@@ -13,11 +13,8 @@ import codecs
 import io
 import re
 from collections.abc import Callable
-from typing import TypeVar
 
 import msgspec
-
-T = TypeVar("T")
 
 WINDOWS_1252 = "".join(bytes([code]).decode("cp1252", "ignore") or chr(code) for code in range(256))
 """The character of each byte in a form that is not UTF-8. The five unassigned bytes stay as in Latin-1."""
@@ -98,7 +95,7 @@ def _substitute(pattern: re.Pattern[bytes], replacement: bytes, text: bytes, par
     return result.getvalue()
 
 
-def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
+def allow_lone_surrogates[T](decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
     """Wrap a msgspec decoder to accept lone surrogates, which it decodes as U+FFFF."""
 
     def wrapper(text: bytes) -> T:

@@ -59,7 +59,7 @@ def equals(value: Any, operand: object) -> bool:  # noqa: ANN401 - any JSON valu
             has_same_keys = isinstance(value, dict) and value.keys() == operand.keys()
         return has_same_keys and all(equals(value.get(key, MISSING), member) for key, member in operand.items())
     if isinstance(operand, list):
-        return type(value) in ARRAYS and len(value) == len(operand) and all(map(equals, value, operand))
+        return type(value) in ARRAYS and len(value) == len(operand) and all(map(equals, value, operand, strict=True))
     if (type(value) is str) != (type(operand) is str):
         number = as_number(value)
         return number is not None and number == as_number(operand)

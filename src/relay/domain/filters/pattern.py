@@ -72,7 +72,7 @@ class Filter:
         steps_before = event.steps_left
         try:
             return self._test(event, event)  # At the top level, the value under test is the event itself.
-        except (ReadLimitExceeded, RecursionError):
+        except ReadLimitExceeded, RecursionError:
             # A payload that passed the first syntax check can still overflow the stack, as lazy reads start deeper.
             event.steps_left = steps_before
         # Reading the large payload field by field has failed, so parse all of it and try again.

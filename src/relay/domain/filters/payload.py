@@ -186,7 +186,7 @@ def build_payload(payload: bytes, max_values: int) -> object:
 def _parse_whole(payload: bytes) -> object:
     try:
         return decode_rounded(payload)
-    except (ValueError, msgspec.DecodeError, RecursionError):
+    except ValueError, msgspec.DecodeError, RecursionError:
         return _parse_leniently(payload)
 
 

@@ -75,7 +75,7 @@ class _Comparison:
 
     def values(self, old: Sequence[object], new: Sequence[object]) -> list[_Change]:
         """Compare the schemas that applied to a value with those that apply now."""
-        if len(old) == len(new) and all(map(self._same.of, old, new)):
+        if len(old) == len(new) and all(map(self._same.of, old, new, strict=True)):
             return []
         changes = []
         try:

@@ -35,7 +35,7 @@ def _as_text(value: bytes) -> str:
     """Decode a JSON string. Return any other value as it was written."""
     try:
         return _decode_text(value)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return value.decode(errors="replace")
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, ClassVar, TypeVar, dataclass_transform
+from typing import Any, ClassVar, dataclass_transform
 
 from relay.domain.endpoints.reference import EndpointRef
 
@@ -35,14 +35,12 @@ class EndpointEvent(TelemetryEvent):
         return self.endpoint.name
 
 
-E = TypeVar("E", bound=TelemetryEvent)
-
 EVENT_TYPES: list[type[TelemetryEvent]] = []
 """Every declared event. Import this from `relay.domain.telemetry.events`, which loads all of them."""
 
 
 @dataclass_transform(frozen_default=True)
-def telemetry_event(level: LogLevel, *, log_name: str = "") -> Callable[[type[E]], type[E]]:
+def telemetry_event[E: TelemetryEvent](level: LogLevel, *, log_name: str = "") -> Callable[[type[E]], type[E]]:
     """Make a class a frozen dataclass that is logged at `level`.
 
     The log name is public. By default it comes from the class, such as `leases_reaped` for `LeasesReaped`.

@@ -161,7 +161,7 @@ def _has_only(body: bytes, path: tuple[str, ...]) -> bool:
     """
     try:
         value = json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         form_paths = [(name.decode(errors="replace"),) for name, _ in parse_form(body) or ()]
         return form_paths == [path]
     for _ in path:

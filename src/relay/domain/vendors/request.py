@@ -159,7 +159,7 @@ class VendorRequest:
         if value.startswith(b'"'):
             try:
                 return _decode_string(value)
-            except (msgspec.DecodeError, UnicodeDecodeError):
+            except msgspec.DecodeError, UnicodeDecodeError:
                 return ""
         is_number = value.lstrip(b"-")[:1].isdigit()
         return value.decode() if is_number else ""
@@ -179,7 +179,7 @@ class VendorRequest:
         try:
             # A form has only top-level fields.
             return child(container, step) or (b"" if parent else self._form.get(step, b""))
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
             return b""  # A container with many children is decoded only when a child is read.
 
     def _parse_body(self) -> Container:
@@ -234,7 +234,7 @@ def _parse_json(text: bytes) -> Container:
 def _try_json(text: bytes | msgspec.Raw) -> Container | None:
     try:
         return open_container(text)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return None
 
 

@@ -11,7 +11,6 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
-from typing import TypeVar
 
 import httpx
 import msgspec
@@ -22,8 +21,6 @@ from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.delivery import retry_after
 from relay.extras.catch_up.retries import MAX_WAIT_SECONDS, Retries, certificate_error, is_transient
 from relay.extras.catch_up.rules import Attempt, MissedEvent
-
-T = TypeVar("T")
 
 API_URL = "https://api.github.com"
 APP_HOOK = "/app/hook"
@@ -206,7 +203,7 @@ def _is_truncated(response: httpx.Response) -> bool:
         return False
     try:
         msgspec.json.decode(response.content, type=msgspec.Raw)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return True
     return False
 
@@ -234,7 +231,7 @@ def _rate_limit_seconds(response: httpx.Response) -> float | None:
     return _DEFAULT_WAIT_SECONDS if is_limited else None
 
 
-def _decode(response: httpx.Response, shape: type[T]) -> T:
+def _decode[T](response: httpx.Response, shape: type[T]) -> T:
     _require_success(response)
     try:
         return msgspec.json.decode(response.content, type=shape)
@@ -253,6 +250,6 @@ def _require_success(response: httpx.Response) -> None:
 def _describe(response: httpx.Response) -> str:
     try:
         message = msgspec.json.decode(response.content, type=_Problem).message
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         message = response.reason_phrase
     return f"GitHub returned {response.status_code} ({message[:200]})"

@@ -5,15 +5,12 @@ from __future__ import annotations
 import ssl
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 import httpx
 
 from relay.api_client import ApiError, NoResponse, Unreachable
 from relay.command_errors import CommandFailed
 from relay.domain.causes import causes
-
-T = TypeVar("T")
 
 DELAYS_SECONDS = (1, 2, 4, 8, 16)
 MAX_WAIT_SECONDS = 300.0
@@ -44,7 +41,7 @@ class Retries:
         self._sleep(seconds)
         return True
 
-    def read_relay(self, read: Callable[[], T]) -> T:
+    def read_relay[T](self, read: Callable[[], T]) -> T:
         """Return the result of `read`, which calls Relay's API and changes nothing."""
         failures = 0
         while True:

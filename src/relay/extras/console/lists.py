@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TypeVar, cast
+from typing import cast
 from urllib.parse import urlencode
 
 from starlette.datastructures import QueryParams
@@ -19,8 +19,6 @@ from relay.extras.ui.form_wording import error_in_form_words
 from relay.services.fields import PageQuery
 from relay.services.parsing import bad_filter, parse_filter
 from relay.web.problems import ErrorCode, ProblemError
-
-Q = TypeVar("Q", bound=PageQuery)
 
 MAX_CURSORS = 20
 """Maximum number of cursors in a URL, which limits its length."""
@@ -78,7 +76,7 @@ class ListRequest:
         """Return the non-empty fields, with partial timestamps expanded to RFC 3339."""
         return {name: to_rfc3339(text) if name in self.time_fields else text for name, text in self.given.items()}
 
-    def params(self, model: type[Q], **fixed: int | str) -> Q:
+    def params[Q: PageQuery](self, model: type[Q], **fixed: int | str) -> Q:
         """Return the service's parameters for the current page. Raise `ProblemError` if the filter is invalid."""
         since, until = (parse_rfc_3339(self.filter.get(name, "")) for name in ("since", "until"))
         if since and until and since > until:

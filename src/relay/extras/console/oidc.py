@@ -237,7 +237,7 @@ class IdentityProvider:
             client = httpx.AsyncClient(verify=self._tls, headers=headers, timeout=seconds, trust_env=False)
             async with asyncio.timeout(seconds), self._slots, client:
                 yield client
-        except (TimeoutError, httpx.TimeoutException):
+        except TimeoutError, httpx.TimeoutException:
             raise ProviderUnavailable(f"The identity provider did not respond within {seconds:g} seconds.") from None
         except (httpx.HTTPError, httpx.InvalidURL, OSError) as error:
             raise ProviderUnavailable(f"Relay cannot reach the identity provider: {error}") from None

@@ -13,7 +13,7 @@ import logging
 import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 from urllib.parse import parse_qsl, urlencode
 from uuid import UUID
 
@@ -52,8 +52,6 @@ from relay.web.bodies import Disconnected
 from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.queries import check_query_names
-
-T = TypeVar("T")
 
 _READS = ("GET", "HEAD")
 
@@ -202,7 +200,7 @@ Handler = Callable[[PageVisit], Awaitable[Response]]
 Endpoint = Callable[[Request], Awaitable[Response]]
 
 
-async def if_found(call: Awaitable[T]) -> T | None:
+async def if_found[T](call: Awaitable[T]) -> T | None:
     """Return the result of a service call, or None if the resource does not exist or was erased."""
     try:
         return await call

@@ -117,7 +117,7 @@ def _quote_fields(item: bytes, *names: str) -> list[str]:
     """Return text such as `type 'order.paid'` for each of these fields that is a string in the item."""
     try:
         fields = decode_json(_open, item)
-    except (ProblemError, msgspec.ValidationError):
+    except ProblemError, msgspec.ValidationError:
         return []
     quoted = []
     for name in names:

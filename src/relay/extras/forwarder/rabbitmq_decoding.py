@@ -62,5 +62,5 @@ def _value(data: bytes, depth: int) -> tuple[int, FieldValue]:
 def _timestamp(data: bytes) -> tuple[int, FieldValue]:
     try:
         return decode.timestamp(data)
-    except (ValueError, OverflowError, OSError):  # Some publishers send microseconds or nanoseconds.
+    except ValueError, OverflowError, OSError:  # Some publishers send microseconds or nanoseconds.
         return 8, None

@@ -120,7 +120,7 @@ class Mailer:
                 await log_in(self._server.user, self._server.password.expose())
             except aiosmtplib.SMTPAuthenticationError as error:
                 refusals.append(self._describe(error))
-            except (aiosmtplib.SMTPException, ConnectionError):
+            except aiosmtplib.SMTPException, ConnectionError:
                 if not refusals:
                     raise
                 break

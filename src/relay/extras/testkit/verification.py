@@ -266,5 +266,5 @@ def _standard_key(secret: Secret) -> bytes | None:
     """Return the key bytes of a Standard Webhooks secret, or None if it is malformed."""
     try:
         return base64.b64decode(secret.expose().removeprefix("whsec_"), validate=True) or None
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return None

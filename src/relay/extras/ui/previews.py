@@ -11,13 +11,10 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from itertools import pairwise
-from typing import TypeVar
 
 from relay.domain.events.readable_json import TOKEN
 from relay.domain.vendors.forms import URL_ENCODED, text_fields
 from relay.extras.ui.payloads import decode, escape_controls
-
-K = TypeVar("K")
 
 PREVIEW_BYTES = 2048
 MAX_CHARACTERS = 200
@@ -42,7 +39,7 @@ _Path = tuple[str, ...]
 """The keys that lead to a field, such as `("data", "customer", "id")`. Array indexes are left out."""
 
 
-def previews(starts: Mapping[K, bytes]) -> dict[K, str]:
+def previews[K](starts: Mapping[K, bytes]) -> dict[K, str]:
     """Return a line for the start of each payload. It is empty for binary data."""
     texts = {key: _as_text(start) for key, start in starts.items()}
     fields = {key: _fields(text) for key, text in texts.items()}

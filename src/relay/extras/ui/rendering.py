@@ -110,7 +110,7 @@ def picker_value(text: str) -> str | None:
     try:
         at = datetime.fromisoformat(text)
         at = at.astimezone(UTC).replace(tzinfo=None) if at.tzinfo else at
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
     if at.microsecond:
         return at.isoformat(timespec="milliseconds")

@@ -270,7 +270,7 @@ def _script(values: Mapping[str, str]) -> dict[str, object]:
 def _parse_json(name: str, text: str) -> object:
     try:
         return msgspec.json.decode(text)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         raise invalid_field(name, "Enter valid JSON.") from None
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 from pydantic import BaseModel
@@ -18,13 +18,11 @@ from relay.services.context import Client
 from relay.services.owners import client_in_owner, generated_id
 from relay.web.problems import ProblemError
 
-R = TypeVar("R")
-
 ID_FIELDS = ("receipt_id", "event_id", "endpoint")
 """The query parameters and body fields that can select a resource by its ID."""
 
 
-def finding_owner(handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -> Callable[..., Awaitable[R]]:
+def finding_owner[R](handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -> Callable[..., Awaitable[R]]:
     """Wrap a route handler so that it also finds the resources of the caller's customers.
 
     Set `takes_filter` if the handler changes whatever its body selects. Such a request succeeds and uses its
@@ -52,7 +50,7 @@ def finding_owner(handler: Callable[..., Awaitable[R]], *, takes_filter: bool) -
     return handle
 
 
-async def call_in_owner(
+async def call_in_owner[R](
     client: Client, resource: UUID, call: Callable[[Client], Awaitable[R]], *, is_list: bool = False
 ) -> R:
     """Run `call` in the client's tenant. If it is rejected, run it again in the customer that owns `resource`.

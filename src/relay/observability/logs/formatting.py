@@ -253,7 +253,7 @@ class TextFormatter(logging.Formatter):
 def _descriptor(stream: TextIO) -> int | None:
     try:
         return stream.fileno()
-    except (OSError, ValueError, AttributeError):  # The stream is closed or has no descriptor.
+    except OSError, ValueError, AttributeError:  # The stream is closed or has no descriptor.
         return None
 
 
@@ -285,7 +285,7 @@ def _json(lines: Sequence[Mapping[str, object]]) -> str:
     """Encode each mapping as one line of JSON, using only printable ASCII."""
     try:
         encoded = _ENCODER.encode_lines(lines)
-    except (TypeError, ValueError, OverflowError):  # A value has no JSON form, or contains a lone surrogate.
+    except TypeError, ValueError, OverflowError:  # A value has no JSON form, or contains a lone surrogate.
         encoded = _ENCODER.encode_lines([{_json_safe(name): _json_safe(line[name]) for name in line} for line in lines])
     text = encoded.decode()
     return text if text.isascii() and "\x7f" not in text else _NEEDS_ESCAPE.sub(_escaped, text)

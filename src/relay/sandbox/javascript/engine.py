@@ -161,7 +161,7 @@ def _agrees_with_doubles(request: Request, extra_features: frozenset[str], respo
         call_handler = _set_up(context, call, prepare(context, features, call), number_prelude=None)
         _define_handler(context, request.code)
         plain = _read_output(call_handler(), call.max_body_bytes)
-    except (_quickjs.JSException, TypeError, ValueError):
+    except _quickjs.JSException, TypeError, ValueError:
         return False
     body = call.payload if response.body is None else response.body
     pairs = ((response.properties, plain.properties), (body, plain.body or b""))
@@ -253,7 +253,7 @@ def _ignored_properties(context: _quickjs.Context, call: Call) -> tuple[str, ...
 def _is_set(context: _quickjs.Context, flag: str) -> bool:
     try:
         return context.get(flag) is True
-    except (_quickjs.JSException, TypeError, ValueError):  # The script replaced it with an unreadable value.
+    except _quickjs.JSException, TypeError, ValueError:  # The script replaced it with an unreadable value.
         return False
 
 
@@ -305,7 +305,7 @@ def _clearly_differs(payload: bytes, body: bytes) -> bool:
         return True
     try:
         return bool(msgspec.json.decode(payload) != msgspec.json.decode(body))
-    except (msgspec.DecodeError, RecursionError):  # The engine accepts more.
+    except msgspec.DecodeError, RecursionError:  # The engine accepts more.
         return False
 
 
@@ -313,7 +313,7 @@ def _may_repeat_keys(payload: bytes) -> bool:
     objects: list[list[tuple[str, object]]] = []
     try:
         json.loads(payload.decode(), object_pairs_hook=objects.append, parse_int=str)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return True
     return any(len(dict(pairs)) < len(pairs) for pairs in objects)
 
@@ -335,7 +335,7 @@ def _read_lines(context: _quickjs.Context, name: str) -> tuple[str, ...]:
     try:
         array = context.get(name)
         lines = msgspec.json.decode(array.json(), type=list[str]) if isinstance(array, _quickjs.Object) else []
-    except (_quickjs.JSException, ValueError, TypeError):
+    except _quickjs.JSException, ValueError, TypeError:
         return (f"{name} is unreadable, because the script changed it.",)
     return tuple(line[:MAX_MESSAGE_LENGTH] for line in lines[:MAX_LOG_LINES])
 

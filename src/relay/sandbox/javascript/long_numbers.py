@@ -229,7 +229,7 @@ def differ_only_by_rounding(first: bytes, second: bytes) -> bool:
 
     try:
         one, other = (json.loads(_ROUNDABLE.sub(as_double, text) or b"null") for text in (first, second))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     return bool(one == other)
 

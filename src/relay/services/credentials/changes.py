@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
-from typing import TypeVar
 from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
@@ -20,8 +19,6 @@ from relay.store.auth.versions import ApplyInProgress, CredentialsChanged
 from relay.store.db.errors import NoSuchTenant
 from relay.store.sources.sources import OperatorRequired
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
-
-T = TypeVar("T")
 
 # Maximum number of times that a change is attempted when other processes change credentials first.
 _MAX_ATTEMPTS = 10
@@ -37,7 +34,7 @@ _STALE = Problem(
 )
 
 
-async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, takes_turn: bool = True) -> T:
+async def apply_change[T](ctx: Context, change: Callable[[int], Awaitable[T]], *, takes_turn: bool = True) -> T:
     """Run `change`, which modifies keys, sources or tenants, and convert its errors to `ProblemError`.
 
     `change` receives the current version of the credentials, for optimistic locking. On a conflict, the caller's
@@ -73,7 +70,7 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]], *, t
         raise invalid_field("tenant", "No tenant with that id exists.") from None
 
 
-async def _with_lock(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
+async def _with_lock[T](ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
     """Run `change` under the process's lock. Release the lock while waiting for an apply, so others can proceed."""
     for _ in range(_MAX_ATTEMPTS):
         try:
@@ -98,7 +95,7 @@ async def _change_lock(ctx: Context) -> AsyncIterator[None]:
         lock.release()
 
 
-async def apply_source_change(
+async def apply_source_change[T](
     ctx: Context, source_id: UUID, secret_version: str | None, change: Callable[[int], Awaitable[T]]
 ) -> T:
     """Like `apply_change`, but reject the change if `secret_version` is given and is no longer the source's.
@@ -114,7 +111,7 @@ async def apply_source_change(
     return await apply_change(ctx, checked)
 
 
-async def _with_retries(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
+async def _with_retries[T](ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
     cache = ctx.deps.authenticator.credential_cache
     version = ctx.caller.version
     for _ in range(_MAX_ATTEMPTS):

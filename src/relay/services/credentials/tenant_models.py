@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import fields
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, Field, field_validator
+from pydantic import AfterValidator, BaseModel, Field, field_validator
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.references import MAX_UID_LENGTH, check_stored_uid
@@ -30,7 +30,7 @@ from relay.services.credentials.models import Name, TenantId
 from relay.services.credentials.portal_models import PortalChange, PortalShown
 from relay.services.declared_fields import add_fields, validated_type
 from relay.services.endpoints.transformations.models import Code
-from relay.services.fields import FilterText, M, PageQuery, Text, Timestamp, reject_null, request_config
+from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
 from relay.store.auth.tenants import TenantRow
@@ -92,7 +92,9 @@ def _response_field(setting: Setting) -> tuple[object, object]:
     return value_type, Field(description=description, examples=examples)
 
 
-def _with_settings(make_field: Callable[[Setting], object], names: Iterable[str]) -> Callable[[type[M]], type[M]]:
+def _with_settings[M: BaseModel](
+    make_field: Callable[[Setting], object], names: Iterable[str]
+) -> Callable[[type[M]], type[M]]:
     """Return a class decorator that adds a field from `make_field` for each of the named settings."""
     added = {name: make_field(SETTINGS[name]) for name in names}
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from relay.domain.auth.references import is_reference
 from relay.domain.auth.tenants import AllTenants
@@ -12,14 +11,12 @@ from relay.services.context import Context
 from relay.web.paging import Paginator
 from relay.web.problems import ErrorCode, reject
 
-P = TypeVar("P")
-
 MAX_TENANTS = 100
 """The most tenants that one call covers."""
 
 
 @dataclass(frozen=True, slots=True)
-class TenantWalk(Generic[P]):
+class TenantWalk[P]:
     """Across tenants, a cursor is the next tenant's ID, a period, and that tenant's own cursor if it has one."""
 
     scope: str | AllTenants

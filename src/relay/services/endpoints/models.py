@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
 
 from pydantic import (
     AfterValidator,
+    BaseModel,
     ConfigDict,
     Field,
     SecretStr,
@@ -32,7 +33,7 @@ from relay.services.declared_fields import add_fields, validated_type
 from relay.services.endpoints.credentials.models import OAuth2Given, TlsGiven, given_model
 from relay.services.endpoints.filters.models import FILTER_HELP, FilterPattern
 from relay.services.endpoints.transformations.models import TransformationGiven
-from relay.services.fields import M, SourceName, Text, reject_null, request_config, without_duplicates, without_nul
+from relay.services.fields import SourceName, Text, reject_null, request_config, without_duplicates, without_nul
 from relay.services.hmac_models import EndpointHmac
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.transports.registry import CREDENTIALS, DRIVERS, URL_FORMATS, unsupported_fields
@@ -130,7 +131,7 @@ def _field_for_change(option: Option) -> tuple[object, object]:
     return validated_type(option) | None, None
 
 
-def with_options(
+def with_options[M: BaseModel](
     make_field: Callable[[Option], tuple[object, object]], credentials: Mapping[str, object]
 ) -> Callable[[type[M]], type[M]]:
     """Return a class decorator that adds the `credentials` fields, and a field from `make_field` for each option."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Hashable
 from typing import Self
 
 from relay.services.context import Context
-from relay.services.waiting import POLL_SECONDS, K, Watcher
+from relay.services.waiting import POLL_SECONDS, Watcher
 from relay.store.replication.barrier import QuorumBarrier
 from relay.web.bodies import Disconnected
 from relay.web.problems import ErrorCode, Problem
@@ -50,7 +50,7 @@ class LongPoll:
         """Whether the client has left. A half-closed connection counts only if the request asked to wait."""
         return self._disconnected.done() and (self._may_wait or not self._disconnected.result())
 
-    async def wait(self, watcher: Watcher[K], key: K) -> bool:
+    async def wait[K: Hashable](self, watcher: Watcher[K], key: K) -> bool:
         """Wait until `key` is ready, and return True. Return False if time runs out or the process is shutting down.
 
         Also return False if the connection is half-closed. Raise `Disconnected` if it is lost, or `ProblemError` if the

@@ -60,7 +60,7 @@ async def recompute(
             if script is None:
                 continue
             result = await ctx.deps.scripts.run(ctx.tenant, script, given, max_body_bytes=limit)
-        except (WorkerUnavailable, DecryptionFailed):
+        except WorkerUnavailable, DecryptionFailed:
             break  # The attempts are still worth showing, with `verified` set to null.
         outcome = result.outcome
         repeated = describe_run(outcome, generation=run.generation, attempt=run.attempt, revision=run.revision)

@@ -108,7 +108,7 @@ def show_delivery(
         test=event is not None and event.is_test,
         attempt_count=view.attempts,
         withheld_headers=withheld_headers(event.forwarded) if event and event.is_for_handler else [],
-        attempts=list(map(_attempt, attempts, requests, transformations)),
+        attempts=list(map(_attempt, attempts, requests, transformations, strict=True)),
         incomplete=incomplete,
     )
 

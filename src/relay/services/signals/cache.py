@@ -7,32 +7,30 @@ than 30 seconds.
 from __future__ import annotations
 
 import asyncio
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.maintenance import poll_delay
 
 MIN_CACHE_SECONDS, MAX_CACHE_SECONDS = 1.0, 30.0
 
-_T_co = TypeVar("_T_co", covariant=True)
 
-
-class TenantReader(Protocol[_T_co]):
+class TenantReader[T](Protocol):
     """A query about one tenant."""
 
-    async def read(self, tenant: str) -> _T_co: ...
+    async def read(self, tenant: str) -> T: ...
 
 
-class SignalsCache(Generic[_T_co]):
+class SignalsCache[T]:
     """The signals cache of one process."""
 
-    def __init__(self, signals: TenantReader[_T_co], runtime: Runtime) -> None:
+    def __init__(self, signals: TenantReader[T], runtime: Runtime) -> None:
         self._signals = signals
         self._runtime = runtime
-        self._queries: dict[str, asyncio.Task[_T_co]] = {}  # Each tenant's latest query, running or finished.
+        self._queries: dict[str, asyncio.Task[T]] = {}  # Each tenant's latest query, running or finished.
         self._expires_at: dict[str, float] = {}
 
-    async def get(self, tenant: str) -> _T_co:
+    async def get(self, tenant: str) -> T:
         """Return the tenant's health signals from the cache, or query them. Raises `StoreUnavailable`."""
         task = self._queries.get(tenant)
         if task is None or self._has_expired(tenant):
@@ -41,7 +39,7 @@ class SignalsCache(Generic[_T_co]):
             task.add_done_callback(_retrieve_exception)
         return await asyncio.shield(task)
 
-    async def _read(self, tenant: str) -> _T_co:
+    async def _read(self, tenant: str) -> T:
         began = self._runtime.monotonic()
         signals = await self._signals.read(tenant)
         now = self._runtime.monotonic()

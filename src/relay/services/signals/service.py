@@ -435,5 +435,5 @@ async def _read_problems(ctx: Context, *, check_channels: bool) -> ProblemSummar
     try:
         async with asyncio.timeout(PROBLEMS_SECONDS):
             return await cache.get(ctx.tenant)
-    except (StoreUnavailable, TimeoutError):
+    except StoreUnavailable, TimeoutError:
         return ProblemSummary((), is_complete=False)

@@ -55,7 +55,7 @@ def _read_service_entry(name: str, environ: Mapping[str, str]) -> Mapping[str, s
         services = configparser.ConfigParser(delimiters="=", interpolation=None, strict=False)
         try:
             services.read(path, encoding="utf-8")
-        except (configparser.Error, UnicodeError):
+        except configparser.Error, UnicodeError:
             raise InvalidConninfo(f"names a service, but {path} is malformed: fix the file") from None
         if services.has_section(name):
             return dict(services[name])

@@ -38,7 +38,7 @@ class ConnectionString(Secret):
             parameters = split(with_defaults(self._read_text(), self._environ))
         except OSError as error:
             raise LoginUnreadable(f"{self._file} cannot be read: {error.strerror}") from error
-        except (InvalidFile, InvalidConninfo):
+        except InvalidFile, InvalidConninfo:
             raise LoginUnreadable(f"{self._file or 'the service file'} gives no valid connection string") from None
         return {name: parameters[name] for name in ("user", "password") if name in parameters}
 

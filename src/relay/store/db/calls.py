@@ -19,7 +19,7 @@ from decimal import Decimal
 from functools import cache
 from operator import itemgetter
 from types import GenericAlias
-from typing import Any, TypeVar, overload
+from typing import Any, overload
 from uuid import UUID
 
 import asyncpg
@@ -29,7 +29,6 @@ from relay.store.db import statements
 
 Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
-T = TypeVar("T")
 
 _DECODED_BY_DRIVER = (bytes, date, datetime, time, timedelta, Decimal, UUID)
 """The types that msgspec must not parse from text."""
@@ -46,7 +45,7 @@ class StatementRunner(ABC):
     def connection(self, timeout: float | None = None) -> AbstractAsyncContextManager[Connection]: ...
 
     @overload
-    async def fetch(
+    async def fetch[T](
         self, name: str, /, *args: object, into: type[T], timeout: float | None = None, **named: object
     ) -> list[T]: ...
 
@@ -64,7 +63,7 @@ class StatementRunner(ABC):
         return rows if into is None else read_rows(rows, into)
 
     @overload
-    async def fetch_one(
+    async def fetch_one[T](
         self, name: str, /, *args: object, into: type[T], timeout: float | None = None, **named: object
     ) -> T | None: ...
 
@@ -115,7 +114,7 @@ async def execute_many(connection: Connection, name: str, arguments: Sequence[tu
         await connection.executemany(sql, arguments)
 
 
-def read_rows(
+def read_rows[T](
     rows: Sequence[asyncpg.Record], into: type[T], computed: Callable[[asyncpg.Record], dict[str, Any]] | None = None
 ) -> list[T]:
     """Map the rows of one statement by column name. `computed` returns a row's fields that are not plain columns."""
@@ -126,12 +125,12 @@ def read_rows(
     return _convert([dict(row.items()) for row in rows], into)
 
 
-def read_row(row: asyncpg.Record, into: type[T], /, **computed: object) -> T:
+def read_row[T](row: asyncpg.Record, into: type[T], /, **computed: object) -> T:
     """Map a row by column name. `computed` gives the other fields. For many rows, `read_rows` costs less."""
     return _convert([dict(row.items(), **computed)], into)[0]
 
 
-def _convert(rows: Sequence[asyncpg.Record | dict[str, object]], into: type[T]) -> list[T]:
+def _convert[T](rows: Sequence[asyncpg.Record | dict[str, object]], into: type[T]) -> list[T]:
     if not rows:
         return []
     row_type: type = into

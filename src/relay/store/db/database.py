@@ -421,7 +421,7 @@ async def _rollback_on_error(connection: Connection, roll_back: Callable[[], Awa
     try:
         with _discard_if_interrupted(connection):
             yield
-    except (asyncio.CancelledError, TimeoutError):
+    except asyncio.CancelledError, TimeoutError:
         raise
     except BaseException:
         if not is_closed(connection):
@@ -472,10 +472,10 @@ def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
     """Close the connection if the block times out, is canceled, or finds that the server is now a standby."""
     try:
         yield
-    except (asyncio.CancelledError, TimeoutError):
+    except asyncio.CancelledError, TimeoutError:
         discard_connection(connection)
         raise
-    except (asyncpg.ReadOnlySQLTransactionError, errors.CannotWrite):
+    except asyncpg.ReadOnlySQLTransactionError, errors.CannotWrite:
         discard_connection(connection)  # The server became a standby. A new connection will find the primary.
         raise
     except asyncpg.InterfaceError as error:

@@ -10,24 +10,20 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
-P = TypeVar("P")
 
 WINDOWS = (200, 1_000, 5_000, 5_000, 5_000, 5_000)
 """Number of rows in each successive batch that is scanned to fill one page."""
 
 
 @dataclass(frozen=True, slots=True)
-class Page(Generic[T, P]):
+class Page[T, P]:
     """A page of results. `next` is the cursor for the next page, or None on the last page."""
 
     items: tuple[T, ...]
     next: P | None
 
 
-WindowScan = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
+type WindowScan[P] = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
 """A function that scans one batch of rows.
 
 It takes a cursor, a batch size and a maximum number of matches. It returns the cursor at the end of the batch (None at
@@ -35,7 +31,7 @@ the end of the list) and the cursors of the matching rows.
 """
 
 
-async def scan_page(scan: WindowScan[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
+async def scan_page[P](scan: WindowScan[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
     """Scan batches of the sizes in `windows` until `limit` rows match, and return those rows' cursors as a page."""
     found: list[P] = []
     for window in windows:

@@ -40,7 +40,7 @@ class ServerWatch:
         try:
             # Without the hint, Pgpool-II sends this to a standby for some of the sessions that can write.
             server = await connection.fetchval("/*NO LOAD BALANCE*/ select pg_postmaster_start_time()")
-        except (asyncpg.InsufficientPrivilegeError, asyncpg.UndefinedFunctionError):
+        except asyncpg.InsufficientPrivilegeError, asyncpg.UndefinedFunctionError:
             server = None  # Each old connection is then closed once it reports that it is read-only.
         others = [other for other in self._servers if not other.is_closed()]
         self._servers[connection] = server

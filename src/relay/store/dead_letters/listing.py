@@ -17,7 +17,6 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from itertools import starmap
 from typing import Any, NamedTuple
 from uuid import UUID
 
@@ -432,7 +431,7 @@ def _parse_window(
         if not is_delivery:
             unrouted.add(row_id)
     batch_end = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
-    return batch_end, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))
+    return batch_end, list(map(DeadLetterCursor, row["ats"], row["ids"], strict=True))
 
 
 def _parse_window_until(

@@ -87,7 +87,7 @@ class QueueDepth:
     """It has a default because stored counts may lack it."""
 
     def __add__(self, other: QueueDepth) -> QueueDepth:
-        sums = map(add, astuple(self), astuple(other))
+        sums = map(add, astuple(self), astuple(other), strict=True)
         return _capped_depth(*sums)
 
 

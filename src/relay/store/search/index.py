@@ -173,7 +173,7 @@ async def likely_ranges(
             continue
         # `entries` has one bucket per word, or is empty if the owner has no events in the block.
         # `span` selects the owner's tenants among those of the block.
-        has_all_words = bool(entries) and all(map(partial(has_word, span), entries, hashes))
+        has_all_words = bool(entries) and all(map(partial(has_word, span), entries, hashes, strict=True))
         if not has_all_words:
             ranges.append(IdRange(max(end_id, floor), end))
             end = first_id

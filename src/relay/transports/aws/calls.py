@@ -167,7 +167,7 @@ def _wrap(service: str, message: Message, *, check_integer: Callable[[str], obje
     """
     try:
         json.loads(_text(service, message), parse_int=check_integer, parse_constant=_reject_constant)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         _unsupported(f"{service} endpoints accept only JSON, and the payload is invalid or nested too deeply")
     return b'{"metadata":%b,"data":%b}' % (msgspec.json.encode(message.attributes), message.body)
 

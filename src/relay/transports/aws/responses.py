@@ -113,7 +113,7 @@ def _json_fields(text: str) -> dict[str, str]:
     """Return the string fields of a JSON object, or those of its only entry if it is a batch result with `Entries`."""
     try:
         document = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     match document:
         case {"Entries": [dict(fields)]} | dict(fields):

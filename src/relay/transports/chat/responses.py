@@ -22,7 +22,7 @@ def json_body(result: SendResult) -> Mapping[str, object]:
     """Return the response's JSON object, or an empty one if it is missing or truncated."""
     try:
         return _decode(result.snippet)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return {}
 
 

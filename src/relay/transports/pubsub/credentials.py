@@ -28,7 +28,7 @@ def parse_key_file(text: str) -> ServiceAccountKey:
         # Terraform and Google's API return the file in Base64.
         # `strict=False` accepts real line breaks in the private key, which a shell's `echo` can make from `\n`.
         document = json.loads(text.removeprefix("\ufeff") if "{" in text else b64decode(text), strict=False)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise ValueError("The key is not JSON. Use the whole contents of the service account's key file") from None
     if not isinstance(document, dict) or document.get("type") != "service_account":
         raise ValueError("Use a service account's key file. Workload identity and user credentials are not supported")

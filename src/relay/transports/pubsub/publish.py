@@ -57,7 +57,7 @@ def read_publish(response: SendResult, key_id: str = "") -> SendResult:
         return response
     try:
         document = json.loads(response.snippet)
-    except (ValueError, RecursionError):  # A proxy's error page still has a status to classify.
+    except ValueError, RecursionError:  # A proxy's error page still has a status to classify.
         document = None
     match document:
         case {"messageIds": [str(message_id)]} if message_id and status == 200 and response.error_class is None:

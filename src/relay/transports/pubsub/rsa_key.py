@@ -25,7 +25,7 @@ def load_key(pem: str) -> RSAPrivateKey:
         raise ValueError("the private key is too large")
     try:
         key = load_pem_private_key(pem.encode(), None, unsafe_skip_rsa_key_validation=True)
-    except (TypeError, UnsupportedAlgorithm):
+    except TypeError, UnsupportedAlgorithm:
         raise ValueError("the private key is encrypted or of an unknown kind") from None
     if not (isinstance(key, RSAPrivateKey) and _MIN_BITS <= key.key_size <= _MAX_BITS):
         raise ValueError("the private key is not an RSA key of a supported size")
@@ -38,7 +38,7 @@ def can_sign(pem: str) -> bool:
     try:
         key = load_key(pem)
         key.public_key().verify(key.sign(b"", PKCS1v15(), SHA256()), b"", PKCS1v15(), SHA256())
-    except (ValueError, InvalidSignature):
+    except ValueError, InvalidSignature:
         return False
     return True
 

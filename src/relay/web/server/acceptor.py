@@ -115,7 +115,7 @@ class Acceptor:
         """Accept a connection, and return whether one was pending. Raises `OSError` if resources are exhausted."""
         try:
             connection, _ = self._listener.accept()
-        except (InterruptedError, ConnectionAbortedError):
+        except InterruptedError, ConnectionAbortedError:
             return True  # The client has already disconnected.
         except BlockingIOError:
             return False  # Another worker accepted it.

@@ -81,7 +81,7 @@ class Order(Strict):
     position: tuple[float, float]
     counts: dict[str, float]
     note: str | None
-    parts: list["Order"]
+    parts: list[Order]
 
 
 def run(directory, *command, stdin=None):

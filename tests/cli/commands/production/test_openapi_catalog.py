@@ -23,7 +23,7 @@ class Transfer(BaseModel):
 
 class Line(BaseModel):
     quantity: int = Field(examples=[2])
-    parts: list["Line"]
+    parts: list[Line]
 
 
 class InvoicePaid(BaseModel):

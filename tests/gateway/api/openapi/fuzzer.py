@@ -78,7 +78,7 @@ def _shorten_wait(case: Case[Any]) -> None:
     query = dict(case.query or {})
     try:
         seconds = float(query.get("timeout", JOB["max_wait_seconds"]))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return
     if 0 <= seconds <= JOB["max_wait_seconds"]:
         case.query = {**query, "timeout": seconds / 10_000}

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, TypedDict, TypeVar, Unpack
+from typing import Any, TypedDict, Unpack
 
 import click
 
@@ -26,8 +26,6 @@ from relay.extras.loadtest.reports import steady as steady_report
 from relay.extras.loadtest.reports import sweep as sweep_report
 from relay.extras.loadtest.scenarios import bench, fairness, fanout, quorum, steady, sweep
 from relay.portability.atomic_files import SHARED, write_atomically
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 class _SteadyOptions(TypedDict):
@@ -74,7 +72,7 @@ TIMED_SHARE = _TimedShareType()
 _STDOUT = Path("-")
 
 
-def output_option(measurement: F) -> F:
+def output_option[F: Callable[..., Any]](measurement: F) -> F:
     """Add `--output` and `--force`. The path is validated before the measurement starts."""
 
     def check_path(ctx: click.Context, _: click.Parameter, path: Path | None) -> Path | None:

@@ -138,7 +138,7 @@ def _change(relay: ApiClient, streams: Streams, verb: str, found: _Found, *, dry
             body = {"receipt_ids": batch, "dry_run": dry_run}
             try:
                 changed: ReceiptsChanged = relay.call("POST", relay.scoped(f"{receipt.PATH}/{verb}"), body=body)
-            except (CommandFailed, KeyboardInterrupt):
+            except CommandFailed, KeyboardInterrupt:
                 advice = f"Repeat the command with {period}." if period else "Repeat the command."
                 streams.note(f"Stopped after {start:,} of {len(events):,} events. {advice}")
                 raise

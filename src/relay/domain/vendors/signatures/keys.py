@@ -87,7 +87,7 @@ def load_public_key(text: str) -> Callable[[bytes, bytes], bool] | None:
 
     try:
         key = serialization.load_der_public_key(b64decode(_PEM_ARMOR.sub("", text), validate=True))
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return None
     if not isinstance(key, ec.EllipticCurvePublicKey) or not isinstance(key.curve, ec.SECP256R1):
         return None

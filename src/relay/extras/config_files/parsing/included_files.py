@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from relay.domain.files.text import InvalidFile, decode_script
 from relay.domain.transformations.script import MAX_CODE_LENGTH
 from relay.extras.config_files.parsing.yaml_text import MAX_BYTES, Document, load
-
-T = TypeVar("T")
 
 _MAX_SCRIPT_BYTES = 8 * MAX_CODE_LENGTH
 """A loose limit on the file, because one character of the script can take several bytes."""
@@ -79,7 +77,7 @@ def _decode_script(data: bytes) -> str:
     return decode_script(data)
 
 
-def _read(path: Path, line: int | None, decode: Callable[[bytes], T]) -> T:
+def _read[T](path: Path, line: int | None, decode: Callable[[bytes], T]) -> T:
     try:
         with path.open("rb") as opened:
             return decode(opened.read(MAX_BYTES + 1))  # The extra byte tells `decode` that the file is too large.

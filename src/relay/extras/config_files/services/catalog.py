@@ -13,7 +13,6 @@ import asyncio
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
-from typing import TypeVar
 
 import msgspec
 
@@ -44,8 +43,6 @@ from relay.store.catalog.event_types import CatalogEntry, EventTypeStore
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 from relay.wording.commands import Name, command_line
-
-_Docs = TypeVar("_Docs", EventTypeGiven, ChannelDocsGiven)
 
 _PAGE_SIZE = 100
 _MAX_SCHEMA_WARNINGS = 20
@@ -198,7 +195,9 @@ async def _hide_in_versions(
     return (await _hide_flagged_names(plan, name, entry, names)).model_copy(update={"channels": channels})
 
 
-async def _hide_flagged_names(plan: Plan, name: str, entry: _Docs, names: FlaggedNames) -> _Docs:
+async def _hide_flagged_names[Docs: (EventTypeGiven, ChannelDocsGiven)](
+    plan: Plan, name: str, entry: Docs, names: FlaggedNames
+) -> Docs:
     """Remove hidden types from the schema's lists, and warn of any other mention, which only its author can reword."""
     if entry.payload_schema:
         removed: set[str] = set()

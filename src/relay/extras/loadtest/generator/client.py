@@ -116,7 +116,7 @@ class LoadClient:
         try:
             async with asyncio.timeout(self._timeout_seconds):
                 await loop.create_connection(lambda: _Connection(self), self._host, self._port)
-        except (OSError, TimeoutError):
+        except OSError, TimeoutError:
             if self._waiting:
                 index, _, _ = self._waiting.popleft()
                 self._on_result(index, CONNECTION_LOST, b"")

@@ -11,7 +11,7 @@ from codecs import BOM_UTF8
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import timedelta
-from typing import Annotated, Any, Self, TypeVar
+from typing import Annotated, Any, Self
 from uuid import UUID
 
 import msgspec
@@ -32,8 +32,6 @@ from relay.web import timestamps
 from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
 from relay.web.responses import HttpResponse
-
-T = TypeVar("T")
 
 Channel = Annotated[str, Field(pattern=CHANNEL_PATTERN)]
 
@@ -108,7 +106,7 @@ class Listing:
         tag = storable_tag(query.tag) if query.tag else None
         return cls(prefix, page, replace(unbounded, low=low, high=high, tag=tag))
 
-    def respond(self, found: stored.Page[T, UUID], show: Callable[[T], dict[str, Any]]) -> HttpResponse:
+    def respond[T](self, found: stored.Page[T, UUID], show: Callable[[T], dict[str, Any]]) -> HttpResponse:
         """Return the page as a Svix list response. `show` formats one item."""
         document = self.page.envelope([show(item) for item in found.items])
         document["done"] = found.next is None

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import msgspec
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError, model_validator
@@ -84,11 +84,6 @@ class Query(BaseModel):
     model_config = ConfigDict(defer_build=True)
 
 
-B = TypeVar("B", bound=Body)
-Q = TypeVar("Q", bound=Query)
-T = TypeVar("T")
-
-
 def check_value_count(text: bytes) -> None:
     """Raise `SvixError` (422) if parsing JSON text would take too much memory."""
     if has_too_many_values(text, MAX_BODY_VALUES):
@@ -96,12 +91,12 @@ def check_value_count(text: bytes) -> None:
         raise invalid(("body",), detail, DECODE_ERROR)
 
 
-def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = decode_rounded) -> B:
+def parse_body[B: Body](model: type[B], body: bytes, decode: Callable[[bytes], object] = decode_rounded) -> B:
     """Parse and validate a JSON body. Raise `SvixError` (422) if it is invalid."""
     return validate_body(model, decode_body(body, decode))
 
 
-def decode_body(body: bytes, decode: Callable[[bytes], T]) -> T:
+def decode_body[T](body: bytes, decode: Callable[[bytes], T]) -> T:
     """Decode a JSON body. Raise `SvixError` (422) if it is malformed."""
     try:
         return decode_json(decode, body)
@@ -111,7 +106,7 @@ def decode_body(body: bytes, decode: Callable[[bytes], T]) -> T:
         raise invalid(("body",), "A number in the body is too large.", DECODE_ERROR) from None
 
 
-def validate_body(model: type[B], document: object) -> B:
+def validate_body[B: Body](model: type[B], document: object) -> B:
     """Validate a decoded body. Raise `SvixError` (422) if it is invalid."""
     try:
         return model.model_validate(document)
@@ -119,7 +114,9 @@ def validate_body(model: type[B], document: object) -> B:
         raise invalid_values(_describe("body", details) for details in failure.errors()) from None
 
 
-def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, replace: bool = False) -> dict[str, Any]:
+def parse_changes[B: Body](
+    model: type[B], body: bytes, shown: Mapping[str, object], *, replace: bool = False
+) -> dict[str, Any]:
     """Return a body's fields by their Python names. Omit optional fields that only repeat `shown`, the result of a GET.
 
     A shown value can be masked, rounded, or valid only in Relay's own API, so it is neither validated nor stored.
@@ -147,7 +144,7 @@ def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, r
     return {name: value for name, value in fields.items() if name not in repeated}
 
 
-def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:
+def parse_query[Q: Query](model: type[Q], parameters: Mapping[str, object]) -> Q:
     """Validate query parameters. Raise `SvixError`: 400 if one cannot be parsed, and 422 if one breaks a rule."""
     try:
         return model.model_validate(parameters)

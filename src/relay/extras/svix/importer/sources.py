@@ -27,7 +27,7 @@ def source_label(server: Server) -> str:
     try:
         _, claims, _ = server.token.split(".")
         organization = json.loads(base64.urlsafe_b64decode(claims + "=="))["sub"]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         organization = server.token
     return digest(f"{server.api_url} {organization}") + "-" + digest(server.token)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Annotated
+from typing import Annotated, Any
 
 from fastapi import Depends, Header, Query, Request, Response
 from pydantic import BaseModel
@@ -16,7 +16,6 @@ from relay.gateway.api.routing import (
     LIST_ERRORS,
     ApiClient,
     DeliveryId,
-    F,
     ReceiptId,
     Router,
     UntilDisconnected,
@@ -30,7 +29,7 @@ from relay.services.dead_letters.models import (
     DeadLettersCounted,
     DeadLettersWanted,
 )
-from relay.services.fields import FilterText, Idempotent, M, ScopedPageQuery, ScopeQuery
+from relay.services.fields import FilterText, Idempotent, ScopedPageQuery, ScopeQuery
 from relay.services.receipts import excluded, service
 from relay.services.receipts.canceling import ReceiptsChanged, ReceiptsChosen, change_events
 from relay.services.receipts.excluded import ExcludedEndpointList
@@ -215,7 +214,7 @@ async def _idempotency_key(
 IdempotencyKey = Annotated[RequestKey | None, Depends(_idempotency_key)]
 
 
-def _redrive_operation(
+def _redrive_operation[F: Callable[..., Any]](
     operation_id: str, path: str, permission: Permission, model: type[BaseModel], *errors: ErrorCode
 ) -> Callable[[F], F]:
     """Declare a POST that changes deliveries, accepts an `Idempotency-Key`, and returns `model` with 202."""
@@ -232,7 +231,7 @@ def _redrive_operation(
     )
 
 
-def _accepted(result: Idempotent[M]) -> Response:
+def _accepted[M: BaseModel](result: Idempotent[M]) -> Response:
     return Response(
         result.body, 202, {"relay-idempotent-replay": "true"} if result.replayed else {}, "application/json"
     )

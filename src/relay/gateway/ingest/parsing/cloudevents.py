@@ -192,7 +192,7 @@ def _is_valid_extension(name: str, member: msgspec.Raw) -> bool:
     try:
         if (text := _read_member(name, member)) is not None:
             cloudevents.check_attribute(name, text)
-    except (ProblemError, InvalidCloudEvent):
+    except ProblemError, InvalidCloudEvent:
         return False
     return True
 
@@ -217,7 +217,7 @@ def _read_member(name: str, member: msgspec.Raw) -> str | None:
 def _check_base64(member: bytes) -> None:
     try:
         b64decode(msgspec.json.decode(member, type=str), validate=True)
-    except (msgspec.ValidationError, ValueError):
+    except msgspec.ValidationError, ValueError:
         raise _malformed("data_base64 must be a Base64 string") from None
 
 

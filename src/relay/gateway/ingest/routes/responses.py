@@ -45,7 +45,7 @@ def tail(received_at: datetime, durability: Durability, deliveries: Sequence[UUI
         timestamps.write(received_at).encode(),
         durability.confirmed,
         durability.of,
-        b",".join(map(_delivery, deliveries, targets)),
+        b",".join(map(_delivery, deliveries, targets, strict=True)),
     )
 
 

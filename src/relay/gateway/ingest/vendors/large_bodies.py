@@ -110,7 +110,7 @@ class Uploads:
                     queue = self._queues.setdefault(owner[:level], FairLock())
                     await stack.enter_async_context(queue.hold(owner[level]))
                 await self._turns.acquire(owner[0], size, is_read=False)
-        except (TimeoutError, PayloadMemoryFull):
+        except TimeoutError, PayloadMemoryFull:
             raise ProblemError(_BUSY) from None
 
     def release_turn(self, size: int) -> None:

@@ -12,7 +12,6 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from relay.domain.fair_share import Owner, heaviest
 from relay.domain.runtime import Runtime
@@ -22,8 +21,6 @@ from relay.portability.resources import open_file_limit
 from relay.store.db.errors import DiskFull, StoreUnavailable
 from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.web.problems import ErrorCode, Problem, ProblemError
-
-Result = TypeVar("Result")
 
 REQUEST_BYTES = 32 * 1024
 """The memory of a waiting request's connection and task."""
@@ -85,7 +82,7 @@ class OutageQueue:
         """Count the unfinished requests, whether they run or wait."""
         return sum(len(source.requests) for source in self._sources.values())
 
-    async def run(self, request: QueuedRequest, store: Callable[[], Awaitable[Result]]) -> Result:
+    async def run[Result](self, request: QueuedRequest, store: Callable[[], Awaitable[Result]]) -> Result:
         """Call the idempotent `store` until it meets no outage, or raise `WaitAbandoned`."""
         source = self._sources.setdefault(request.owner, _Source())
         source.requests[request] = None

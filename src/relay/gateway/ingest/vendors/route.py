@@ -143,7 +143,7 @@ class VendorHandler(IngestHandler):
             problem = error.problem
         except Disconnected:  # The sender left before it had sent the whole body.
             raise
-        except (Exception, asyncio.CancelledError):  # A bug, or the server cut the request off.
+        except Exception, asyncio.CancelledError:  # A bug, or the server cut the request off.
             if request is not None:
                 self._count_dropped(scope, request)
             raise
@@ -177,7 +177,7 @@ class VendorHandler(IngestHandler):
                 await upload.take_turn(size, expands=request.may_expand_to_large)
                 request.waited = self._runtime.now() - read_at
             return with_body(upload.read()) if upload.size else sent
-        except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it drops under load.
+        except Disconnected, asyncio.CancelledError:  # The server cancels a request that it drops under load.
             self._record(request, responses.INCOMPLETE)
             raise
 

@@ -33,7 +33,7 @@ def normalize_certificates(text: str) -> str:
     """Return the certificates in the text. Raise `ValueError` if there are none or one is damaged."""
     try:
         certificates = x509.load_pem_x509_certificates(text.encode())
-    except (ValueError, x509.InvalidVersion):
+    except ValueError, x509.InvalidVersion:
         raise ValueError("Use one or more PEM certificates, each starting with -----BEGIN CERTIFICATE-----") from None
     return "".join(certificate.public_bytes(serialization.Encoding.PEM).decode() for certificate in certificates)
 
@@ -48,7 +48,7 @@ def normalize_private_key(text: str) -> str:
         raise ValueError("The key is too large. Use an elliptic-curve key, or an RSA key of at most 4096 bits")
     try:
         key = serialization.load_pem_private_key(pem.encode(), password=None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         raise ValueError("Use a PEM private key, starting with a line such as -----BEGIN PRIVATE KEY-----") from None
     return key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
@@ -61,7 +61,7 @@ def is_key_pair(certificates: str, private_key: str) -> bool:
     key = serialization.load_pem_private_key(private_key.encode(), None, unsafe_skip_rsa_key_validation=True)
     try:
         return x509.load_pem_x509_certificates(certificates.encode())[0].public_key() == key.public_key()
-    except (ValueError, UnsupportedAlgorithm):
+    except ValueError, UnsupportedAlgorithm:
         return False
 
 

@@ -188,7 +188,7 @@ async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven |
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
     try:
         payload = json.dumps(given.payload, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise invalid_field("payload", "Use JSON with finite numbers, valid Unicode and less nesting.") from None
     return FilterInput("sample", given.type or "", "sample", ctx.deps.runtime.now(), payload)
 

@@ -10,15 +10,12 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TypeVar
 
 import asyncpg
 
 from relay.store.db.calls import Connection
 from relay.store.db.database import transaction
 from relay.store.db.errors import NotMigrated
-
-T = TypeVar("T")
 
 _EXISTING_TABLES = """
 select string_agg(c.oid::regclass::text, ', ') from unnest($1::text[]) as t (name)
@@ -69,7 +66,7 @@ class MigrationSession:
         finally:
             timer.cancel()
 
-    async def transact(self, work: Callable[[], Awaitable[T]], tables: Sequence[str] = ()) -> T:
+    async def transact[T](self, work: Callable[[], Awaitable[T]], tables: Sequence[str] = ()) -> T:
         """Run `work` in a transaction, and repeat it after a lock conflict. `tables` are those that it alters.
 
         Raise `NotMigrated` if the conflicts do not end in time.

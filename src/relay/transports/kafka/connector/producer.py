@@ -18,7 +18,7 @@ import math
 from collections import deque
 from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from relay.domain.delivery import results
 from relay.domain.delivery.circuit_breaker import NOT_CONNECTED
@@ -39,8 +39,6 @@ from relay.transports.kafka.connector.partitions import Metadata, fetch_metadata
 from relay.transports.kafka.connector.sasl import Attempt, LogIn
 from relay.transports.kafka.url import STANDARD_PORTS, Broker, KafkaUrl
 from relay.transports.message import Message
-
-T = TypeVar("T")
 
 METADATA_SECONDS = 300.0
 """How long metadata is cached, and therefore how long a new partition may stay unused."""
@@ -248,7 +246,7 @@ def _is_alive(opening: asyncio.Task[Appender]) -> bool:
     return not opening.done() or (opening.exception() is None and opening.result().connection.is_usable)
 
 
-async def _share(task: asyncio.Task[T]) -> T:
+async def _share[T](task: asyncio.Task[T]) -> T:
     """Wait for a task that other attempts also need. Canceling this wait does not cancel the task."""
     await asyncio.wait([task])
     return task.result()

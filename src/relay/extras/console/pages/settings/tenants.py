@@ -178,7 +178,7 @@ def parse_field(name: str, text: str) -> object:
     try:
         empty_json = "{}" if name == "metadata" else "null"
         return json.loads(text or empty_json)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         is_number = name in SETTINGS and not SETTINGS[name].choices
         raise invalid_field(name, "Enter a number." if is_number else "Enter valid JSON.") from None
 
