@@ -178,11 +178,11 @@ def has_too_many_values(text: bytes, limit: int = MAX_VALUES) -> bool:
     # Two quick upper bounds: each value takes at least two bytes, and punctuation in strings only adds to the count.
     if len(text) <= 2 * limit or _count_punctuation(text) <= limit:
         return False
-    counts = map(_count_punctuation, _outside_strings(text))
+    counts = map(_count_punctuation, outside_strings(text))
     return any(total > limit for total in accumulate(counts))
 
 
-def _outside_strings(text: bytes) -> Iterator[bytes]:
+def outside_strings(text: bytes) -> Iterator[bytes]:
     """Yield JSON text in parts, with its strings removed."""
     # Without these two escapes, every quote opens or closes a string.
     text = text.replace(rb"\\", b"").replace(rb"\"", b"")
