@@ -249,8 +249,16 @@ def check_draft_7(schema: dict[str, object]) -> None:
 
 
 def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldError]:
-    """Return the value's validation errors. The messages may contain property names but never values."""
-    errors = islice(compiled.iter_errors(value), MAX_FIELD_ERRORS)
+    """Return the value's validation errors. The messages may contain property names but never values.
+
+    Raises `InvalidJson` if the library has to compare or report a part that has more than 255 levels.
+    """
+    try:
+        errors = list(islice(compiled.iter_errors(value), MAX_FIELD_ERRORS))
+    except ValueError as error:
+        if str(error) == "Recursion limit reached":
+            raise InvalidJson from error
+        raise
     return [FieldError(pointer(*error.instance_path), _truncate(error.message)) for error in errors]
 
 

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from relay.domain.events.nesting import is_too_deep
 from relay.domain.schemas.ignored import describe_ignored
 from relay.domain.schemas.limits import analyze_schema
 from relay.domain.schemas.references import InvalidSchema
@@ -181,6 +182,8 @@ def _cached(text: bytes) -> CompiledSchema:
 
 
 def _validate(compiled: CompiledSchema, payload: bytes) -> list[FieldError]:
+    if is_too_deep(payload):  # With a recursive schema, the validator would overflow the stack and crash.
+        return [INVALID_JSON]
     try:
         return validation_errors(compiled, parse_json(payload))
     except InvalidJson:

@@ -287,6 +287,24 @@ async def test_non_json_payload_violates_schema(harness: Harness) -> None:
     assert (await harness.request(headers=[named], body=b"[1]")).status == 202
 
 
+async def test_a_recursive_schema_rejects_a_payload_that_is_too_deep(harness: Harness) -> None:
+    async def publish(depth: int) -> Reply:
+        return await harness.request(headers=[("Relay-Event-Type", "tree")], body=b"[" * depth + b"]" * depth)
+
+    await harness.put_schema("tree/v1", {"items": {"$ref": "#"}})
+    assert (await publish(1_000)).status == 202
+    for depth in (1_001, 20_000):
+        assert field_errors(await publish(depth)) == [("", INVALID_JSON.detail)]
+
+
+@pytest.mark.parametrize("schema", [{"uniqueItems": True}, {"type": "object"}], ids=["compared", "reported"])
+async def test_a_payload_that_is_too_deep_for_the_validator_is_a_violation(harness: Harness, schema: object) -> None:
+    element = b"[" * 300 + b"]" * 300
+    await harness.put_schema("tree/v1", schema)
+    reply = await harness.request(headers=[("Relay-Event-Type", "tree")], body=b"[%b,%b]" % (element, element))
+    assert field_errors(reply) == [("", INVALID_JSON.detail)]
+
+
 async def test_cloudevent_payload_is_validated_as_stored(harness: Harness) -> None:
     await harness.put_schema("invoice.paid/v1", {"required": ["amount"]})
     envelope = {"specversion": "1.0", "id": "1", "source": "/b", "type": "invoice.paid"}
