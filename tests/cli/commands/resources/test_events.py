@@ -86,6 +86,12 @@ def test_a_canceled_delivery_is_resent_only_by_name_and_still_waits(relay, organ
         organization.run_json("deliveries", "cancel", waiting["id"])
 
 
+def test_a_deep_payload_is_shown_as_text(organization, send):
+    payload = "[" * 1_500 + "]" * 1_500
+    receipt, _ = send("ada", "/ok", payload=payload.encode())
+    assert organization.run_json("events", "show", receipt)["payload"] == payload
+
+
 def test_a_customers_event_is_found_read_and_resent(organization, send):
     delivered, endpoint = send("ada", "/ok", "--key", "paid-1")
     failed, _ = send("bob", "/status/400", "--key", "paid-1", "--content-type", "application/zip", payload=b"\xff\x00")
