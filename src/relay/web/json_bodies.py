@@ -11,6 +11,7 @@ from functools import lru_cache
 
 import msgspec
 
+from relay.domain.events.nesting import MAX_DEPTH, is_too_deep
 from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
 from relay.web.problems import ErrorCode, reject
 
@@ -55,6 +56,12 @@ def decode_json[T](decode: Callable[[bytes], T], body: bytes) -> T:
         raise reject(ErrorCode.MALFORMED, f"The body is not valid JSON: {reason}.") from None
     except RecursionError:
         raise reject(ErrorCode.MALFORMED, "The JSON body is nested too deeply.") from None
+
+
+def check_depth(body: bytes) -> None:
+    """Raise `ProblemError` (`malformed`) if JSON is too deep to handle as Python objects."""
+    if is_too_deep(body):
+        raise reject(ErrorCode.MALFORMED, f"The JSON body is nested too deeply. The limit is {MAX_DEPTH:,} levels.")
 
 
 def check_utf8(body: bytes) -> None:

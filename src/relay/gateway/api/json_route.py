@@ -19,7 +19,7 @@ from relay.domain.events.exact_json import decode_exact, decode_rounded
 from relay.gateway.api.parameters import body_parameter
 from relay.services.parsing import filter_error
 from relay.web.bodies import BodyReader, RequestBody
-from relay.web.json_bodies import decode_json, json_content_type_error
+from relay.web.json_bodies import check_depth, decode_json, json_content_type_error
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, reject
 
@@ -89,6 +89,7 @@ class JsonRoute(APIRoute):
         body = await bodies.read(request_body, self.MAX_BODY_BYTES)
         if not body and is_required:
             raise reject(ErrorCode.MALFORMED, self.NO_BODY)
+        check_depth(body)
         try:
             value = decode_json(self._decode, body)
         except msgspec.ValidationError:
