@@ -48,6 +48,14 @@ def test_payload_bytes_are_kept(api, app, organization, receiver, payload):
     assert receiver.wait_for(1, DEADLINE)[0].body == payload
 
 
+def test_a_deep_payload_is_delivered_and_leaves_the_list_readable(api, app, organization, receiver):
+    subscribe(organization, receiver.url())
+    payload = b'{"a":' * 100_000 + b"1" + b"}" * 100_000
+    assert api.post("/app/ada/msg", content=b'{"eventType":"a","payload":%b}' % payload).status_code == 202
+    assert receiver.wait_for(1, DEADLINE)[0].body == payload
+    assert [each["payload"] for each in api.get("/app/ada/msg").json()["data"]] == [{"expired": True}]
+
+
 def test_raw_payload_replaces_the_body(api, app, organization, receiver):
     subscribe(organization, receiver.url())
     assert post(api, transformationsParams={"rawPayload": "a,b\n"}).json()["payload"] == {"expired": True}

@@ -29,7 +29,7 @@ from relay.extras.svix.api.routing import Request, respond
 from relay.store.db import paging as stored
 from relay.store.svix.messages import Message, Selection
 from relay.web import timestamps
-from relay.web.json_bodies import decode_json
+from relay.web.json_bodies import check_depth, decode_json
 from relay.web.problems import ProblemError
 from relay.web.responses import HttpResponse
 
@@ -162,6 +162,7 @@ def _payload_out(payload: bytes | None) -> object:
     payload = payload.removeprefix(BOM_UTF8)
     try:
         decode_json(_check_json, payload)
+        check_depth(payload)  # A client that cannot parse one payload would fail to read the whole page.
     except ProblemError:
         return _EXPIRED
     return msgspec.Raw(payload) if payload.lstrip().startswith(b"{") else _EXPIRED
