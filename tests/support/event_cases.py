@@ -14,7 +14,7 @@ PAYLOADS = [
     *(b"", b" ", b"null", b" 1\n", b"NaN", b"01", b"1e999", b"9" * 5000, b"[1,]", b'{"a":1,"a":2}', b"\xef\xbb\xbf1"),
     *(b'"\\ud800"', b'"\\u0000"', b'"\n"', b'"\xff"', b'"\xed\xa0\x80"', b'"\\x"', "1".encode("utf-16")),
     *(each.encode() for each in ('"😀"', "é1", '"\\é"', '"\\\\é"', '"\\\\303"', '"\\303"', '"\\134"', '"\\u00é"')),
-    *(b"[" * depth + b"]" * depth for depth in (500, 900, 200_000)),
+    *(b"[" * depth + b"]" * depth for depth in (500, 900, 500_000)),
     *(json.dumps([each] * 1000).encode() for each in ({"a": [{}]}, '"[', ["\\", "{é"])),
     b"1\0",
 ]

@@ -103,7 +103,7 @@ def test_channels_need_no_payload():
 
 @pytest.mark.parametrize(
     ("payload", "reads_payload"),
-    [(b"[" * 5_000 + b"]" * 5_000, True), (b"[" + b"0," * 600_000 + b"0]", True), (b"{}", False)],
+    [(b"[" * 500_000 + b"]" * 500_000, True), (b"[" + b"0," * 600_000 + b"0]", True), (b"{}", False)],
     ids=["deep", "wide", "unread"],
 )
 def test_a_payload_that_the_index_does_not_read_rules_out_no_filter(payload, reads_payload):

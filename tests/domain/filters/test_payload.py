@@ -41,9 +41,19 @@ def test_a_payload_that_is_slow_to_read_lazily_is_built_if_it_fits(wanted, steps
     assert (pattern.matches(too_wide), too_wide.undecided) == (True, {pattern.text})
 
 
-@pytest.mark.parametrize("padding", [0, MAX_VALUES], ids=["small", "wide"])
-def test_only_a_filter_that_reads_a_deep_payload_is_undecided(padding):
-    body = b'{"n":1,"wide":[%b0],"deep":%b%b}' % (b"0," * padding, b"[" * 200_000, b"]" * 200_000)
+@pytest.mark.parametrize("depth", [1_500, 20_000, 100_000])
+def test_a_filter_reads_past_a_deep_field(depth):
+    body = b'{"wide":[%b0],"deep":%b%b,"n":1}' % (b"0," * MAX_VALUES, b"[" * depth, b"]" * depth)
+    event = FilterInput("", "a", "", EPOCH, body)
+
+    assert [check_filter({"data": {"n": n}}).matches(event) for n in (1, 2)] == [True, False]
+    assert not event.undecided
+
+
+# The parsers' limits depend on the size of the C stack. Skipping a level takes less of it than building one.
+@pytest.mark.parametrize("depth", [200_000, 2_000_000], ids=["built", "lazy"])
+def test_only_a_filter_that_reads_a_deep_payload_is_undecided(depth):
+    body = b'{"n":1,"deep":%b%b}' % (b"[" * depth, b"]" * depth)
     event = FilterInput("", "a", "", EPOCH, body)
     on_payload, on_type = check_filter({"data": {"n": 2}}), check_filter({"type": "b", "data": {"n": 2}})
 

@@ -97,6 +97,7 @@ class Harness:
         cls,
         dsn: str,
         *,
+        max_payload_bytes: int = MAX_PAYLOAD_BYTES,
         max_waiting: int = 10_000,
         runtime: Runtime | None = None,
         timeout: float | None = None,
@@ -150,7 +151,7 @@ class Harness:
             emit=recorder,
             barrier=barrier,
             limits=IngestLimits(
-                MAX_PAYLOAD_BYTES,
+                max_payload_bytes,
                 MAX_BATCH_BYTES,
                 max_waiting,
                 tuning=AppendTuning(**tuning),

@@ -148,7 +148,9 @@ async def test_many_candidates_are_filtered_too(harness):
     assert [delivery["endpoint_id"] for delivery in reply.json()["deliveries"]] == [endpoints[4]]
 
 
-async def test_a_payload_that_is_too_deep_for_the_index_is_rejected(harness):
-    await subscribe_shops(harness, 40)
-    reply = await harness.post(b"[" * 1_100 + b"]" * 1_100, ("Relay-Event-Type", "order.paid"))
-    assert (reply.status, await harness.count("journal")) == (422, 0)
+async def test_a_payload_that_is_too_deep_for_the_index_is_rejected(database_dsn):
+    payload = b"[" * 200_000 + b"]" * 200_000
+    async with Harness.start(database_dsn, max_payload_bytes=len(payload)) as harness:
+        await subscribe_shops(harness, 40)
+        reply = await harness.post(payload, ("Relay-Event-Type", "order.paid"))
+        assert (reply.status, await harness.count("journal")) == (422, 0)

@@ -6,7 +6,7 @@ from tests.released.database.vendors import ingest_path
 
 TENANT = {"Relay-Tenant": "acct_missing_events"}
 SKIPPING = {"skips-by-source": {"source": "named"}, "skips-by-wildcard": {"wildcard_sources": ["named"]}}
-TOO_DEEP = b'{"type": "nested", "deep": %b%b}' % (b"[" * 20_000, b"]" * 20_000)
+TOO_DEEP = b'{"type": "nested", "deep": %b%b}' % (b"[" * 200_000, b"]" * 200_000)
 
 
 class MissingEvents:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.gateway.api.harness import JSON
+from tests.gateway.api.harness import JSON, Harness
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
 from tests.services.sources.vendor_sources import sql
@@ -10,8 +10,14 @@ from tests.support.asgi import call
 from tests.support.consistency import assert_consistent_through
 from tests.support.vendor_requests import source_fields
 
-DEEP = b'{"n":1,"deep":%b%b}' % (b"[" * 20_000, b"]" * 20_000)
+DEEP = b'{"n":1,"deep":%b%b}' % (b"[" * 200_000, b"]" * 200_000)
 FILTER = {"data": {"n": 1}}
+
+
+@pytest.fixture
+async def harness(resources):
+    async with Harness.using(resources, max_body_bytes=len(DEEP)) as running:
+        yield running
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from tests.gateway.api.harness import ENDPOINTS
+from tests.gateway.api.harness import ENDPOINTS, Harness
 from tests.services.customers.access import portal_headers
 from tests.services.endpoints.test_deep_payloads import DEEP, FILTER
 from tests.services.failures.disabling import act
@@ -35,6 +35,12 @@ class Expected:
     stuck: dict = field(default_factory=dict)
     undecided: dict = field(default_factory=dict)
     options: dict = field(default_factory=dict)
+
+
+@pytest.fixture
+async def harness(resources):
+    async with Harness.using(resources, max_body_bytes=len(DEEP)) as running:
+        yield running
 
 
 async def call(harness, method, path, body=None):

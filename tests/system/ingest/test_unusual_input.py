@@ -23,7 +23,7 @@ BODIES: dict[str, bytes] = {
     "a character outside the BMP": '{"type": "odd.one", "s": "😀 e\u0301 \u202e"}'.encode(),
     "unusual whitespace": b' \t\r\n{ "type"\n:\t"odd.one" } \n\n',
     "a long string": b'{"type": "odd.one", "s": "' + b"x" * 500_000 + b'"}',
-    "deep nesting": b'{"type": "odd.one", "d": ' + b"[" * 100 + b"]" * 100 + b"}",
+    "deep nesting": b'{"type": "odd.one", "d": ' + b"[" * 20_000 + b"]" * 20_000 + b"}",
 }
 
 

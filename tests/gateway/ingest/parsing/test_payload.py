@@ -32,6 +32,8 @@ ACCEPTED = {
     "line separators": '{"type":"a","x":"\u2028\u2029"}'.encode(),
     "the delete character": b'{"type":"a","x":"\x7f"}',
     "moderate nesting": b'{"type":"a","x":' + b"[" * 500 + b"]" * 500 + b"}",
+    "deep nesting": b'{"type":"a","x":' + b"[" * 20_000 + b"]" * 20_000 + b"}",
+    "deep nesting of objects": b'{"type":"a","x":' + b'{"a":' * 20_000 + b"1" + b"}" * 20_000 + b"}",
     "surrounding whitespace": b' \t\r\n{"type":"a"}\n ',
 }
 
@@ -62,8 +64,7 @@ MALFORMED = {
     "utf-16": '{"type":"a"}'.encode("utf-16"),
     "a byte order mark": b'\xef\xbb\xbf{"type":"a"}',
     "endless nesting": b'{"type":"a","x":' + b"[" * 1_000_000,
-    "deep nesting": b'{"type":"a","x":' + b"[" * 100_000 + b"]" * 100_000 + b"}",
-    "deep nesting of objects": b'{"type":"a","x":' + b'{"a":' * 100_000 + b"1" + b"}" * 100_000 + b"}",
+    "nesting beyond the stack": b'{"type":"a","x":' + b"[" * 2_000_000 + b"]" * 2_000_000 + b"}",
     "a type with a space": b'{"type":"a b"}',
     "a type with a NUL": b'{"type":"a\\u0000"}',
     "a type with a lone surrogate": b'{"type":"\\ud800"}',
