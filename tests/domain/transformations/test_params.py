@@ -19,6 +19,6 @@ def test_only_the_organizations_script_receives_params():
 
 def test_oversized_params_fail_only_the_scripts_that_use_them():
     assert len(received(READER, {"a": "x" * (MAX_BYTES - 8)})) == MAX_BYTES
-    for value in ("x" * (MAX_BYTES - 7), reduce(lambda inner, _: [inner], range(100_000), [])):
+    for value in ("x" * (MAX_BYTES - 7), reduce(lambda inner, _: [inner], range(200_000), [])):
         assert received(READER, {"a": value}).kind is FailureKind.INVALID_PAYLOAD
         assert received(Script("webhook.payload"), {"a": value}) == b"null"
