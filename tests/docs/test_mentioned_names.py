@@ -102,4 +102,4 @@ def test_unknown_command_is_found(template: str) -> None:
 
 def _without_removed_commands(text: str) -> str:
     """Drop the upgrade step that lists the removed commands."""
-    return re.sub(r"^\*\*First, replace these commands.*?\|\n\n", "", text, flags=re.DOTALL | re.MULTILINE)
+    return re.sub(r"^### Removed commands.*?\|\n\n", "", text, flags=re.DOTALL | re.MULTILINE)
