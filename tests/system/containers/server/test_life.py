@@ -177,7 +177,10 @@ def lose_python(server, vendor):
     server.run("ln -s /root/python /opt/python")
     assert "home directory" in server.install(exit_code=1).stderr
 
-    server.run("rm /opt/python; mv /root/python /opt/python")
+    server.run("rm /opt/python; mv /root/python /opt/python; chmod 700 /opt/python")
+    assert "readable by all" in server.install(exit_code=1).stderr
+
+    server.run("chmod 755 /opt/python")
     server.install()
 
     with vendor.sending():
