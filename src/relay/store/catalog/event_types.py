@@ -161,18 +161,17 @@ class EventTypeStore:
         start: str | None,
         ascending: bool,
         limit: int,
-        with_archived: bool,
+        archived: bool | None,
         with_schemas: bool,
         feature_flags: Sequence[str] | None,
     ) -> list[CatalogRow]:
         """List entries by name, starting just past `start`, without their examples.
 
+        If `archived` is None, list both archived and active types.
         Unless `feature_flags` is None, skip the types that are hidden from a portal session with those flags.
         """
         statement = "list_catalog_ascending" if ascending else "list_catalog_descending"
-        rows = await self._database.fetch(
-            statement, organization, start, with_archived, feature_flags, with_schemas, limit
-        )
+        rows = await self._database.fetch(statement, organization, start, archived, feature_flags, with_schemas, limit)
         return [_catalog_row(row) for row in rows]
 
     async def _list(self, tenant: str, start: str, skipped: str, limit: int) -> list[EventType]:

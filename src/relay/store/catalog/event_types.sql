@@ -45,26 +45,26 @@ on conflict (tenant, type) do update
 returning c.*;
 
 -- name: list_catalog_ascending
--- parameters: tenant, after_type, with_archived, feature_flags, with_schemas, limit
+-- parameters: tenant, after_type, archived or null, feature_flags, with_schemas, limit
 -- index: event_types_pkey
 -- Return a page of the event catalog, without examples or channels.
 -- Null feature flags show every type.
 select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
        c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas, null::bytea as channels
 from event_types c
-where c.tenant = $tenant and c.type > coalesce($after_type, '') and ($with_archived::boolean or not c.archived)
+where c.tenant = $tenant and c.type > coalesce($after_type, '') and ($archived::boolean is null or c.archived = $archived)
   and ($feature_flags::text[] is null or c.feature_flags = '{}' or c.feature_flags && $feature_flags)
 order by c.type limit $limit;
 
 -- name: list_catalog_descending
--- parameters: tenant, before_type, with_archived, feature_flags, with_schemas, limit
+-- parameters: tenant, before_type, archived or null, feature_flags, with_schemas, limit
 -- index: event_types_pkey
 -- Like list_catalog_ascending, but in reverse.
 -- Every type sorts before a tilde.
 select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
        c.created_at, c.updated_at, case when $with_schemas::boolean then c.schemas end as schemas, null::bytea as channels
 from event_types c
-where c.tenant = $tenant and c.type < coalesce($before_type, '~') and ($with_archived::boolean or not c.archived)
+where c.tenant = $tenant and c.type < coalesce($before_type, '~') and ($archived::boolean is null or c.archived = $archived)
   and ($feature_flags::text[] is null or c.feature_flags = '{}' or c.feature_flags && $feature_flags)
 order by c.type desc limit $limit;
 

@@ -46,6 +46,9 @@ def test_list_pages_by_name_and_skips_archived_types(api):
         assert api.put(f"/event-type/{name}", json={"description": "", "archived": name == "c"}).status_code == 201
     assert names(api) == list("abde")
     assert names(api, include_archived=True, limit=2, iterator="a") == list("bc")
+    assert names(api, archive_status="archived") == names(api, archive_status="archived", order="descending") == ["c"]
+    assert names(api, archive_status="all") == list("abcde")
+    assert names(api, archive_status="active", include_archived=True) == list("abde")
     assert names(api, limit=2, iterator="-e") == list("bd")
     assert names(api, order="descending", limit=3) == list("edb")
 

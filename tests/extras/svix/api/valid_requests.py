@@ -116,5 +116,6 @@ list_queries = st.fixed_dictionaries(
         "status_code_class": st.sampled_from(range(0, 600, 100)),
         "with_content": st.sampled_from(["true", "false"]),
         "include_archived": st.sampled_from(["true", "false"]),
+        "archive_status": st.sampled_from(["active", "archived", "all"]),
     },
 )

@@ -57,14 +57,14 @@ async def get_event_type(ctx: Context, name: str) -> CatalogRow:
 
 @query(portal=True)
 async def list_event_types(
-    ctx: Context, *, start: str | None, ascending: bool, limit: int, with_archived: bool, with_schemas: bool
+    ctx: Context, *, start: str | None, ascending: bool, limit: int, archived: bool | None, with_schemas: bool
 ) -> list[CatalogRow]:
     return await ctx.deps.store(EventTypeStore).entries(
         ctx.caller.organization or ctx.tenant,
         start=start,
         ascending=ascending,
         limit=limit,
-        with_archived=with_archived,
+        archived=archived,
         with_schemas=with_schemas,
         feature_flags=ctx.feature_flags,
     )

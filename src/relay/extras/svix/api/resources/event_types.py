@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 import msgspec
 from pydantic import AfterValidator, Field
@@ -87,7 +87,13 @@ class EventTypeIn(EventTypeUpdate):
 
 class _ListQuery(ListQuery):
     include_archived: bool = False
+    archive_status: Literal["active", "archived", "all"] | None = None
     with_content: bool = False
+
+    def archived(self) -> bool | None:
+        """Return whether to list the archived types or the active ones, or None for both."""
+        status = self.archive_status or ("all" if self.include_archived else "active")
+        return None if status == "all" else status == "archived"
 
 
 class _DeleteQuery(Query):
@@ -104,7 +110,7 @@ async def list_event_types(request: Request) -> HttpResponse:
         start=page.start,
         ascending=page.ascending,
         limit=page.fetch_limit,
-        with_archived=query.include_archived,
+        archived=query.archived(),
         with_schemas=query.with_content,
     )
     return respond(page.envelope([_event_type_out(row) for row in rows], key="name"))
