@@ -171,13 +171,13 @@ def follow_the_old_recipes(server, vendor):
 
 
 def lose_python(server, vendor):
-    server.run("systemctl stop relay; mv /opt/python /root/python")
+    server.run("systemctl stop relay; mv /opt/python ~/python")
     assert INSTALL in server.run("relay keys list", check=False).stderr
     assert "needs python3.15" in server.install(exit_code=1).stderr
-    server.run("ln -s /root/python /opt/python")
+    server.run("ln -s ~/python /opt/python")
     assert "home directory" in server.install(exit_code=1).stderr
 
-    server.run("rm /opt/python; mv /root/python /opt/python; chmod 700 /opt/python")
+    server.run("rm /opt/python; mv ~/python /opt/python; chmod 700 /opt/python")
     assert "readable by all" in server.install(exit_code=1).stderr
 
     server.run("chmod 755 /opt/python")
