@@ -45,8 +45,9 @@ async def test_downloaded_key_works_and_rotates(pubsub_stub, installation):
     await installation.wait_until_delivered(4, DEADLINE)
 
     (installation.directory / "relay.yaml").write_text(run(installation, "export"))
-    installation.environment["ENDPOINT_ORDERS_GCP_SERVICE_ACCOUNT_KEY"] = key_file("newest")
-    run(installation, "apply", "relay.yaml")
+    for key_id in ("new", "newest"):  # The first apply never replaces a key that was set elsewhere.
+        installation.environment["ENDPOINT_ORDERS_GCP_SERVICE_ACCOUNT_KEY"] = key_file(key_id)
+        run(installation, "apply", "relay.yaml")
     pubsub_stub.key_id = "newest"
     post(gateway, b"{}", relay_event_type="order.paid").raise_for_status()
     await installation.wait_until_delivered(5, DEADLINE)
