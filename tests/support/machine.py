@@ -197,7 +197,7 @@ class Machine:
         async def stop():
             if process.returncode is None:
                 process.terminate()
-            await asyncio.wait_for(process.wait(), START_SECONDS)
+            await asyncio.wait_for(process.communicate(), START_SECONDS)  # Unlike `wait`, this closes the pipes.
 
         self._stack.push_async_callback(stop)
         return process

@@ -41,9 +41,9 @@ def install(source, directory):
     shutil.copytree(PROGRAMS, directory, dirs_exist_ok=True)
 
 
-def write_signed_requests(directory, extra=()):
+def write_signed_requests(directory, without_profile=()):
     signed = [(body.hex(), *rest, options_for(profile)) for profile in PROFILES for body, *rest in cases(profile)]
-    signed += [(body.hex(), *rest, None) for body, *rest in (*unnamed_github_cases(), *extra)]
+    signed += [(body.hex(), *rest, None) for body, *rest in without_profile]
     (directory / "signed.json").write_text(json.dumps(signed))
 
 
@@ -67,7 +67,7 @@ def organization(running):
 
 
 def test_guide_and_released_calls(project, running):
-    write_signed_requests(project, ed25519_cases())
+    write_signed_requests(project, (*unnamed_github_cases(), *ed25519_cases()))
     run(project, node(), "consumer.mjs", RELAY_URL=running.gateway.url)
     assert "rcp_" in run(project, node(), "guide.mjs", RELAY_URL=running.gateway.url)
 
@@ -102,7 +102,7 @@ def test_require_and_import_together(project):
 
 
 def test_bundle_needs_only_web_apis(project, running):
-    write_signed_requests(project, ed25519_cases())
+    write_signed_requests(project, (*unnamed_github_cases(), *ed25519_cases()))
     options = ("--bundle", "--platform=neutral", "--format=iife", "--global-name=client", "--outfile=bundle.js")
     run(project, modules() / ".bin/esbuild", "relay-webhooks-client/web", *options)
     run(project, node(), "web.mjs", RELAY_URL=running.gateway.url)

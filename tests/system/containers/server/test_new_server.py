@@ -109,10 +109,12 @@ def test_bad_input_changes_nothing(empty_server, arguments):
 
 
 def test_too_little_space_for_the_code_changes_nothing(empty_server):
-    with small_disk(empty_server, "/opt"):
+    empty_server.run("mkdir /opt/relay-server")
+    with small_disk(empty_server, "/opt/relay-server"):
         before = empty_server.snapshot()
         assert "free space" in empty_server.install(f"{HOST} {TEAM_ADDRESS}", exit_code=1).stderr
         assert empty_server.snapshot() == before
+    empty_server.run("rmdir /opt/relay-server")
 
 
 def test_first_run_prints_both_keys_and_no_warning(installation, server):
