@@ -120,7 +120,8 @@ def upgrade_to_the_guides_values(node):
     del values["serviceMonitor"], values["prometheusRule"]  # The cluster has no Prometheus Operator.
     node.set_secret("postgres-app", {"uri": database_url("first")})
     old_pods = [f"pod/{name}" for name in restart_counts(node)]
-    node.helm("upgrade", "relay", CHART, "--reuse-values", "--wait", values=values)
+    # Like the guide's `--values`, this takes the new chart's defaults.
+    node.helm("upgrade", "relay", CHART, "--reset-then-reuse-values", "--wait", values=values)
     node.kubectl("wait", "--for=delete", "--timeout=5m", *old_pods)
     assert __version__ in node.kubectl("exec", "deployment/relay-gateway", "--", "relay", "--version")
 
