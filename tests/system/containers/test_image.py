@@ -169,4 +169,4 @@ def test_only_runtime_dependencies_are_installed(engine, image):
 
 def test_standard_library_has_bytecode(engine, image):
     # The build itself imports some modules, but not this one.
-    assert run_python(engine, image, "import os, wave; print(os.path.exists(wave.__cached__))") == ["True"]
+    assert run_python(engine, image, "import os, wave; print(os.path.exists(wave.__spec__.cached))") == ["True"]
