@@ -14,11 +14,13 @@ WIDE = b'{"wide":[%b0],"n":1}' % (b"0," * MAX_VALUES)
 
 
 async def test_an_event_that_filters_cannot_examine_is_rejected_alone(database_pools, monkeypatch):
-    for name in ("MAX_PAYLOAD_BYTES", "MAX_BATCH_BYTES"):
-        monkeypatch.setattr(f"tests.gateway.ingest.harness.{name}", 2 * len(WIDE))
+    monkeypatch.setattr("tests.gateway.ingest.harness.MAX_BATCH_BYTES", 2 * len(WIDE))
     monkeypatch.setattr("relay.domain.filters.payload.MAX_PASSES", 0)
     batch = [element(payload=WIDE), element(payload=b'{"n":2}')]
-    async with database_pools.borrow(**POOL_OPTIONS) as pool, Harness.start(database_pools.dsn, pool=pool) as harness:
+    async with (
+        database_pools.borrow(**POOL_OPTIONS) as pool,
+        Harness.start(database_pools.dsn, pool=pool, max_payload_bytes=len(WIDE)) as harness,
+    ):
         await harness.subscribe()
         await harness.sql("""update endpoints set filter = '{"data": {"n": 2}}'""")
         await harness.post_batch(batch)
