@@ -26,7 +26,6 @@ from scripts.docs import (
     responses_table,
     retry_table,
     settings_table,
-    violations_table,
 )
 from scripts.docs import cli_reference as commands
 from tests.docs.tree import ROOT
@@ -73,7 +72,6 @@ CALLS = GeneratedSection(
 RESPONSES = GeneratedSection(DOCS / "reference/rules.md", "answers", responses_table.reference)
 SCHEDULES = GeneratedSection(DOCS / "guides/retries.md", "schedules", retry_table.reference)
 REJECTIONS = GeneratedSection(DOCS / "operations/security.md", "refusals", rejections_table.reference)
-VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", violations_table.reference)
 PROVIDERS = GeneratedSection(DOCS / "reference/providers.md", "providers", providers_table.reference)
 ENDPOINT_OPTIONS = GeneratedSection(
     DOCS / "reference/endpoint-options.md",
@@ -97,7 +95,6 @@ SECTIONS = (
     RESPONSES,
     SCHEDULES,
     REJECTIONS,
-    VIOLATIONS,
     PROVIDERS,
     ENDPOINT_OPTIONS,
     LIMITS,

@@ -1,4 +1,4 @@
-"""Tests that `docs/operations/maintenance.md` documents every kind of finding and every field of the report."""
+"""Tests that `docs/operations/maintenance.md` documents every field of the verification report."""
 
 from relay.cli.commands.admin.verify import document
 from relay.domain.events.verification import (
@@ -8,17 +8,13 @@ from relay.domain.events.verification import (
     ViolationKind,
     ViolationSummary,
 )
-from scripts.generate_docs import COMMAND, VIOLATIONS
-
-
-def test_findings_table_is_up_to_date() -> None:
-    assert VIOLATIONS.read() == VIOLATIONS.make(), f"docs/operations/maintenance.md is out of date: run `{COMMAND}`"
+from scripts.generate_docs import DOCS
 
 
 def test_every_report_field_is_documented() -> None:
     findings = (ViolationSummary(ViolationKind.HASH_MISMATCH, 1, ("rcp_1",)),)
     report = document(VerificationReport(VerificationCounts(), (PartitionSummary(6, 1, 1),), findings, 0))
-    page = VIOLATIONS.page.read_text()
+    page = (DOCS / "operations/maintenance.md").read_text()
     explained = {"partition", "fault"}  # The surrounding prose explains these.
     fields = {*report, *report["partitions"][0], *report["faults"][0]} - explained
     assert {field for field in fields if f"`{field}`" not in page} == set()

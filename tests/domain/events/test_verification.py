@@ -20,7 +20,6 @@ from relay.domain.events.verification import (
     ViolationSummary,
     format_position_range,
 )
-from scripts.docs.violations_table import reference
 
 VIOLATIONS = st.builds(
     Violation,
@@ -98,6 +97,5 @@ def test_single_position_range_is_formatted_as_position() -> None:
     assert format_position_range(6, 17, 19) == "p06:17-p06:19"
 
 
-def test_every_violation_kind_is_documented() -> None:
+def test_every_violation_kind_has_a_description() -> None:
     assert set(VIOLATION_DESCRIPTIONS) == set(ViolationKind)
-    assert all(f"| `{kind}` |" in reference() for kind in ViolationKind)
