@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from urllib.error import HTTPError
 
 import msgspec
 
@@ -352,6 +353,9 @@ def _is_ready(url: str) -> bool:
     try:
         with authentication.NO_PROXY.open(url, timeout=5.0) as response:
             return bool(response.status == 200)
+    except HTTPError as error:
+        error.close()  # It is also the response, and holds the connection.
+        return False
     except OSError:
         return False
 
