@@ -401,7 +401,7 @@ def _unknown(name: str) -> SettingProblem:
     known = {full.removeprefix(_PREFIX): full for full in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
     if not nearest:
-        return SettingProblem(name, "is not a setting: unset it, or run `relay admin config` to list the settings")
+        return SettingProblem(name, "is not a setting: unset it, and then list the settings with `relay admin config`")
     *others, last = nearest
     suggestions = f"{', '.join(others)} or {last}" if others else last
     return SettingProblem(name, f"is not a setting: did you mean {suggestions}?")
