@@ -40,7 +40,7 @@ def clone(tmp_path_factory):
 def gateway_version(server):
     """Return the version in the environment whose libraries the running gateway has loaded."""
     mapped_files = server.output("cat /proc/$(systemctl show relay-gateway -P MainPID)/maps")
-    (environment,) = set(re.findall(r"/opt/[^/]+", mapped_files))
+    (environment,) = set(re.findall(r"(/opt/[^/]+)/lib/[^/]+/site-packages/", mapped_files))
     return server.output(f"{environment}/bin/python -c 'import relay; print(relay.__version__)'")
 
 
