@@ -78,12 +78,16 @@ def flood(stack, url, payloads, tls=None):
         plain = socket.create_connection((address.hostname, address.port), DEADLINE)
         return stack.enter_context(tls.wrap_socket(plain, server_hostname=LOOPBACK) if tls else plain)
 
+    def send(opened):
+        for number, connection in enumerate(opened):
+            connection.setblocking(False)
+            with suppress(OSError):  # The gateway has shed the connection, or is not reading.
+                connection.sendall(payloads[number % len(payloads)])
+
     with ThreadPoolExecutor(50) as threads:
         opened = list(threads.map(connect, range(CONNECTIONS)))
-    for number, connection in enumerate(opened):
-        connection.setblocking(False)
-        with suppress(OSError):  # The gateway has shed the connection, or is not reading.
-            connection.sendall(payloads[number % len(payloads)])
+        # A failed write stays in its thread's OpenSSL error queue. In this thread, it would break the real senders.
+        threads.submit(send, opened).result()
 
 
 @pytest.mark.slow
