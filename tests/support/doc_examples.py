@@ -28,6 +28,10 @@ DEAD_LETTER_SECONDS = 60.0
 TOKEN, WEBHOOK_TOKEN = "1:any-token", "any-token"
 JSON = {"content-type": "application/json"}
 SCHEMA = '{"required": ["amount"]}'
+OPENAPI = (
+    '{"openapi": "3.1.0", "webhooks": {"invoice.paid": {"post": {"requestBody": '
+    '{"content": {"application/json": {"schema": {"required": ["amount"]}}}}}}}}'
+)
 FILES = {
     "invoice.json": '{"amount": 12}',
     "trial.json": '{"plan": "pro"}',
@@ -41,6 +45,8 @@ FILES = {
     "token.txt": "Bearer any-token",
     "filter.json": '{"data": {"amount": {"$gte": 100}}}',
     "logo.png": "any image",
+    "old.json": OPENAPI,
+    "openapi.json": OPENAPI,
 }
 
 LONG_RUNNING_COMMAND = re.compile(
