@@ -23,7 +23,7 @@ define make_venv
 	fi; \
 done; \
 echo "Relay needs Python 3.14 or newer with venv. Tried:" $(PYTHONS) >&2; \
-echo "Install one, or give its path: make run PYTHON=/path/to/python3" >&2; \
+echo "Install one, or give its path: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; \
 echo "  macOS:           brew install python@3.14" >&2; \
 echo "  Debian:          see docs/operations/deployment.md#install-python" >&2; \
 echo "  Ubuntu 26.04:    apt-get install python3 python3-venv" >&2; \
