@@ -14,6 +14,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import cycle, islice
+from uuid import UUID
 
 import asyncpg
 import pytest
@@ -21,6 +22,7 @@ import pytest
 from benchmarks.seed import history
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
+from relay.store.db.calls import on
 from relay.store.db.database import _SESSION_SETTINGS, Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.db.paging import WINDOWS
@@ -263,6 +265,37 @@ async def test_dead_letter_page_cost_is_flat(
     small: ProfiledSession, deep: ProfiledSession, criteria: DeadLetterFilter
 ) -> None:
     assert await dead_letter_page_blocks(deep, criteria) <= MAX_RATIO * await dead_letter_page_blocks(small, criteria)
+
+
+async def skip_all_but_ten_dead_letters(session: ProfiledSession) -> None:
+    async with session.harness.database.connection() as connection:
+        await connection.execute(
+            "update deliveries set dead_reason = 'endpoint_disabled'"
+            " where id in (select id from deliveries where status = 'dead' offset 10)"
+        )
+        await connection.execute("vacuum analyze deliveries")
+    session.messages.clear()
+
+
+async def test_bulk_selection_does_not_read_skipped_events(small: ProfiledSession, deep: ProfiledSession) -> None:
+    start = {"after_at": datetime(1970, 1, 1, tzinfo=UTC), "after_id": UUID(int=0)}
+    no_filter = dict.fromkeys(("reason", "exact_type", "type_like"))
+    for session in (deep, small):
+        await skip_all_but_ten_dead_letters(session)
+        async with session.harness.database.connection() as connection:
+            batch = await on(connection).fetch_one(
+                "pick_dead_letters", tenant=TENANT, window=PAGE, limit=PAGE, **start, **no_filter
+            )
+        assert len(batch["ids"]) == 10
+    assert deep.blocks <= MAX_RATIO * small.blocks
+
+
+async def test_queue_depth_does_not_read_skipped_events(small: ProfiledSession, deep: ProfiledSession) -> None:
+    for session in (deep, small):
+        await skip_all_but_ten_dead_letters(session)
+        [(_, _, dead, _)] = await session.harness.database.fetch("tenant_queue_depth", [TENANT], PAGE)
+        assert dead == 10
+    assert deep.blocks <= MAX_RATIO * small.blocks
 
 
 @pytest.mark.parametrize("status", [None, DeliveryStatus.PENDING])

@@ -106,9 +106,9 @@ with backlog as (
     cross join listed_reasons(null) as w (reason)
     cross join lateral (
         select from deliveries d
-        where (d.tenant, d.dead_reason) >= (t.id, w.reason) and (d.tenant, d.dead_reason) <= (t.id, w.reason)
+        where d.tenant = t.id and d.dead_reason between w.reason and w.reason
           and d.status = 'dead' and d.discarded_at is null
-        order by d.tenant, d.dead_reason, d.dead_at, d.id limit $2
+        order by d.dead_reason, d.dead_at, d.id limit $2
     ) of_tenant
     limit $2
 ), unrouted_events as (
