@@ -180,7 +180,7 @@ def test_new_endpoint_equals_one_from_curl(relay, call, variables):
     (actual,), (expected,) = (
         ok(relay.get("/v1/endpoints", headers={"Relay-Tenant": each["id"]}))["data"] for each in (generated, plain)
     )
-    own = ("id", "name", "tenant", "created_at", "updated_at")
+    own = ("id", "name", "tenant", "tenant_uid", "created_at", "updated_at")
     assert without(actual, *own) == without(expected, *own)
     assert actual["rate_per_second"] == DEFAULTS["rate_per_second"]
 
