@@ -283,7 +283,8 @@ def install_server(target: Path) -> None:
     with ThreadPoolExecutor() as pool:
         steps = [pool.submit(mirror_debian, release, target / release) for release in SERVER_RELEASES]
         install_conda([f"python={SERVER_PYTHON}"], target / "python", "/opt/python")
-        download_locked_wheels(SERVER_PYTHON, read_current, target / "wheels")
+        for read in (read_current, read_previous):  # A rollback installs the previous release on this Python.
+            download_locked_wheels(SERVER_PYTHON, read, target / "wheels")
         for python in SERVER_RELEASES.values():
             for read in (read_previous, read_hand_built):
                 download_locked_wheels(python, read, target / "wheels")
