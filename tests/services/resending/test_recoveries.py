@@ -299,6 +299,26 @@ async def test_tenant_parameter_selects_customers(harness, organization):
     assert (await recover(harness, "?tenant=*", dry_run=True))["count"] == 0  # Its own were resent above.
 
 
+async def test_error_for_a_customers_endpoint_names_the_parameter_that_finds_it(harness, organization):
+    organization.act_in("ada")
+    endpoint, missed = await outage(harness)
+    organization.act_in(None)
+
+    refused = await harness.send("POST", PATH, SINCE | {"endpoint": endpoint["name"]})
+
+    assert refused.status == 404
+    assert "?tenant=*" in refused.json()["detail"]
+    assert (await recover(harness, "?tenant=*", endpoint=endpoint["id"]))["count"] == len(missed)
+
+
+async def test_error_does_not_offer_the_tenant_parameter_to_a_tenant_without_customers(harness):
+    key = await harness.credentials.key("admin")
+    harness.default_headers[:] = [("Authorization", f"Bearer {key.secret}")]
+    refused = await harness.send("POST", PATH, SINCE | {"endpoint": "unknown"})
+    assert refused.status == 404
+    assert "?tenant=*" not in refused.json()["detail"]
+
+
 async def test_search_waits_for_a_full_batch_of_tasks(harness, organization):
     await outages(harness, organization)
     await start(harness, "?tenant=*")
