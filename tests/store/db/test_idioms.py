@@ -21,9 +21,24 @@ IDIOMS = {
 }
 
 
+# A row comparison, and the direction in which the next `order by` sorts its first column.
+ROW_COMPARISON = re.compile(
+    r"(?<!\w)\((?P<column>[\w.]+), [\w., ]+\) (?P<operator>[<>])=? \((?=[^;]*?order by (?P=column)(?P<desc> desc)?)"
+)
+
+
+def plain_sql(text):
+    return " ".join(re.sub(r"--.*", "", text).split())
+
+
 def used_idioms(text):
-    sql = " ".join(re.sub(r"--.*", "", text).split())
+    sql = plain_sql(text)
     return {name for name, pattern in IDIOMS.items() if re.search(pattern, sql)}
+
+
+def comparisons_that_end_a_scan(text):
+    comparisons = ROW_COMPARISON.finditer(plain_sql(text))
+    return [each[0] for each in comparisons if each["operator"] == (">" if each["desc"] else "<")]
 
 
 def named_idioms(text):
@@ -46,3 +61,14 @@ def test_the_page_lists_exactly_the_idioms_that_files_name():
     listed = set(re.findall(r"^\| \*\*(.+?)\*\* \|", page, re.MULTILINE))
     named = set().union(*map(named_idioms, live_files().values()))
     assert named == listed
+
+
+def test_no_row_comparison_ends_a_scan():
+    for file, text in live_files().items():
+        assert not comparisons_that_end_a_scan(text), f"Use a late bound in {file}. See {PAGE}."
+
+
+def test_a_comparison_that_ends_a_scan_is_found():
+    scan = "select from t where (t.a, t.b) > (1, 2) and (t.a, t.b) <= (1, 9) order by t.a"
+    assert comparisons_that_end_a_scan(scan) == ["(t.a, t.b) <= ("]
+    assert comparisons_that_end_a_scan(f"{scan} desc") == ["(t.a, t.b) > ("]

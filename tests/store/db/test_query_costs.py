@@ -22,6 +22,7 @@ import pytest
 from benchmarks.seed import history
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
+from relay.store.db import statements
 from relay.store.db.calls import on
 from relay.store.db.database import _SESSION_SETTINGS, Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
@@ -270,7 +271,7 @@ async def test_dead_letter_page_cost_is_flat(
 async def skip_all_but_ten_dead_letters(session: ProfiledSession) -> None:
     async with session.harness.database.connection() as connection:
         await connection.execute(
-            "update deliveries set dead_reason = 'endpoint_disabled'"
+            "update deliveries set dead_reason = 'endpoint_disabled', dead_at = clock_timestamp()"
             " where id in (select id from deliveries where status = 'dead' offset 10)"
         )
         await connection.execute("vacuum analyze deliveries")
@@ -295,6 +296,57 @@ async def test_queue_depth_does_not_read_skipped_events(small: ProfiledSession, 
         await skip_all_but_ten_dead_letters(session)
         [(_, _, dead, _)] = await session.harness.database.fetch("tenant_queue_depth", [TENANT], PAGE)
         assert dead == 10
+    assert deep.blocks <= MAX_RATIO * small.blocks
+
+
+FIRST_ID, LAST_ID = UUID(int=0), UUID(int=2**128 - 1)
+FUTURE = datetime(9999, 1, 1, tzinfo=UTC)
+EMPTY_PERIOD = {
+    "tenant": TENANT,
+    "tenants": [TENANT],
+    "keys": [TENANT],
+    "only_failed": False,
+    "is_ascending": False,
+    **dict.fromkeys(("window", "limit", "share"), PAGE),
+    **dict.fromkeys(("from_id", "before_id", "last_delivery", "low_id", "high_id", "first_receipt"), LAST_ID),
+    **dict.fromkeys(("after", "last"), FIRST_ID),
+    **dict.fromkeys(("since", "before_at"), FUTURE),
+}
+"""Arguments that select no event, and leave all of them beyond the end of the scan. Other arguments are null."""
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "walk_receipts",
+        "walk_open_receipts",
+        "candidate_receipts_of_tenants",
+        "candidate_open_receipts",
+        "walk_messages",
+        "receipts_to_replay",
+        "newest_receipts_since",
+        "walk_dead_letters",
+        "transaction_cutoff",
+    ],
+)
+async def test_scan_of_an_empty_period_does_not_read_the_other_periods(
+    small: ProfiledSession, deep: ProfiledSession, name: str
+) -> None:
+    arguments = {parameter: EMPTY_PERIOD.get(parameter) for parameter in statements.load()[name].parameters}
+    for session in (deep, small):
+        await on(session.harness.database).fetch(name, **arguments)
+    assert deep.blocks <= MAX_RATIO * small.blocks
+
+
+async def test_count_of_a_small_group_does_not_read_the_large_ones(
+    small: ProfiledSession, deep: ProfiledSession
+) -> None:
+    for session in (deep, small):
+        await skip_all_but_ten_dead_letters(session)
+        dead_letters = DeadLetters(session.harness.database, max_per_group=PAGE)
+        await dead_letters.groups(TENANT, limit=PAGE)  # The first call also reads the system catalog.
+        session.messages.clear()
+        await dead_letters.groups(TENANT, limit=PAGE)
     assert deep.blocks <= MAX_RATIO * small.blocks
 
 

@@ -1,10 +1,12 @@
 -- The next receipts that a replay examines. With `undelivered_to`, only those that this endpoint has not acknowledged.
--- Idioms (docs/internals/sql.md): range match, index order, split scan.
-with candidates as (
-    (select r.id, r.type, r.journal_day from receipts r
-     where $undelivered_to::uuid is null
-       and (r.tenant, r.id) > ($tenant::text, $after::uuid) and (r.tenant, r.id) <= ($tenant, $last::uuid)
-     order by r.tenant, r.id limit $limit::bigint)
+-- Idioms (docs/internals/sql.md): range match, late bound, index order, split scan.
+with next_receipts as (
+    select r.id, r.type, r.journal_day from receipts r
+    where $undelivered_to::uuid is null
+      and (r.tenant, r.id) > ($tenant::text, $after::uuid) and r.tenant <= $tenant
+    order by r.tenant, r.id limit $limit::bigint
+), candidates as (
+    select * from next_receipts r where r.id <= $last::uuid
     union all
     (select d.receipt_id, (select r.type from receipts r where r.id = d.receipt_id), d.journal_day
      from unnest(array['pending', 'in_flight', 'dead']::delivery_status[]) as s (status)

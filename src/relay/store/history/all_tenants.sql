@@ -2,7 +2,7 @@
 --
 -- Each candidate_* statement scans from `before_id` (exclusive) down to `from_id` (inclusive) and returns one row.
 -- `found` holds about `window` receipts, newest first. `floor` is the cursor for the next scan, or null at the end.
--- Idioms (docs/internals/sql.md): unmerged query, range match, index match, index order, split scan.
+-- Idioms (docs/internals/sql.md): unmerged query, range match, late bound, index match, index order, split scan.
 
 -- name: candidate_receipts
 -- parameters: before_id, from_id, window
@@ -54,9 +54,10 @@ with entries as (
     select r.id, r.n from unnest($tenants::text[]) as t (id)
     cross join unnest(array(
         select r0.id from receipts r0
-        where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
+        where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and r0.tenant >= t.id
         order by r0.tenant desc, r0.id desc limit $share::bigint
     )) with ordinality as r (id, n)
+    where r.id >= $from_id::uuid
 )
 -- include: merge_entries
 select f.id as floor, array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found

@@ -3,7 +3,7 @@
 --
 -- A candidate_* statement merges the ranges of some keys, and returns a row like those in all_tenants.sql. `keys` holds
 -- the keys that had entries.
--- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, index match, index order, skip scan, hashed key.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, late bound, index match, index order, skip scan, hashed key.
 
 -- name: tenants_in_scope
 -- parameters: organization, limit
@@ -113,7 +113,7 @@ with unfinished as (
     cross join unnest(case when $only_failed::boolean then array(
         select d.id from deliveries d
         where (d.tenant, d.id) <= (tenant.key, $last_delivery::uuid)
-          and (d.tenant, d.id) >= (tenant.key, $from_id::uuid)
+          and d.tenant >= tenant.key
           -- A dead letter, or an undelivered delivery with an error. This is the condition of deliveries_failed.
           and case when d.status = 'dead' then d.discarded_at is null
                    else d.last_error is not null and d.status <> 'delivered' end
@@ -122,7 +122,7 @@ with unfinished as (
     ) else array(
         select d.id from deliveries d
         where (d.tenant, d.id) <= (tenant.key, $last_delivery)
-          and (d.tenant, d.id) >= (tenant.key, $from_id)
+          and d.tenant >= tenant.key
           and d.status in ('pending', 'in_flight', 'dead')
           and d.discarded_at is null
           -- The index deliveries_owed omits leased deliveries.
@@ -130,17 +130,19 @@ with unfinished as (
         order by d.tenant desc, d.id desc
         limit $share
     ) end) with ordinality as newest (id, n)
+    where newest.id >= $from_id::uuid
 ), unrouted as (
     select tenant.key, newest.id, newest.n
     from unnest($keys::text[]) as tenant (key)
     cross join unnest(array(
         select r.id from receipts r
         where (r.tenant, r.id) < (tenant.key, $before_id::uuid)
-          and (r.tenant, r.id) >= (tenant.key, $from_id::uuid)
+          and r.tenant >= tenant.key
           and r.unrouted_at is not null
         order by r.tenant desc, r.id desc
         limit $share
     )) with ordinality as newest (id, n)
+    where newest.id >= $from_id
 ), leased as (
     -- All of these are read, so they do not count toward a tenant's share.
     select d.tenant as key, d.id, 0 as n from leased_between($from_id, $last_delivery) d

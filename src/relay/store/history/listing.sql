@@ -3,16 +3,18 @@
 -- Each walk_* statement scans up to `window` index entries from `before_id` (exclusive) down to `from_id` (inclusive)
 -- and returns one row. `found` holds the first `limit` matching receipts. `floor` is the cursor for the next scan, or
 -- null at the end. Row comparisons and ordering by the full key force the planner to use the intended index.
--- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, index match, index order, skip scan, hashed key.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, late bound, index match, index order, skip scan, hashed key.
 
 -- name: walk_receipts
 -- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like
 -- index: receipts_page
 -- Return a page of a tenant's receipts, filtered by event type and by whether they are open.
-with seen as materialized (
+with newest as (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
-    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and (r.tenant, r.id) >= ($tenant, $from_id::uuid)
+    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and r.tenant >= $tenant
     order by r.tenant desc, r.id desc limit $window
+), seen as materialized (
+    select * from newest n where n.id >= $from_id::uuid
 )
 select (select s.id from seen s order by s.id desc offset $window::bigint - 1 limit 1) as floor,
        array(select s.id from seen s
@@ -116,30 +118,35 @@ select (select f.id from floor f) as floor,
 -- Scan unfinished deliveries, skipping from one receipt to the next, and merge in leased deliveries, which
 -- that index omits, and unrouted events.
 with recursive step as (
-    (select first_delivery_id(d.id) as id, 1 as steps from deliveries d
-     where (d.tenant, d.id) <= ($tenant, $last_delivery::uuid) and (d.tenant, d.id) >= ($tenant, $from_id::uuid)
-       and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
-     order by d.tenant desc, d.id desc limit 1)
-    union all
-    select n.id, s.steps + 1 from step s
-    cross join lateral (
-        select first_delivery_id(d.id) as id from deliveries d
-        where (d.tenant, d.id) < ($tenant, s.id) and (d.tenant, d.id) >= ($tenant, $from_id::uuid)
+    select first_delivery_id(n.id) as id, 1 as steps from (
+        select d.id from deliveries d
+        where (d.tenant, d.id) <= ($tenant, $last_delivery::uuid) and d.tenant >= $tenant
           and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
         order by d.tenant desc, d.id desc limit 1
     ) n
-    where s.steps < $window
+    where n.id >= $from_id::uuid
+    union all
+    select first_delivery_id(n.id), s.steps + 1 from step s
+    cross join lateral (
+        select d.id from deliveries d
+        where (d.tenant, d.id) < ($tenant, s.id) and d.tenant >= $tenant
+          and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
+        order by d.tenant desc, d.id desc limit 1
+    ) n
+    where s.steps < $window and n.id >= $from_id
 ), open as materialized (
     select s.id from step s
     union
     select first_delivery_id(d.id) from leased_between($from_id, $last_delivery) d
     where d.tenant = $tenant
     order by id desc limit $window
-), unrouted as materialized (
+), newest_unrouted as (
     select r.id, r.type from receipts r
-    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and (r.tenant, r.id) >= ($tenant, $from_id::uuid)
+    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and r.tenant >= $tenant
       and r.unrouted_at is not null
     order by r.tenant desc, r.id desc limit $window
+), unrouted as materialized (
+    select * from newest_unrouted n where n.id >= $from_id
 ), floor as materialized (
     select greatest((select o.id from open o order by o.id desc offset $window::bigint - 1 limit 1),
                     (select u.id from unrouted u order by u.id desc offset $window::bigint - 1 limit 1)) as id
@@ -305,8 +312,7 @@ with recursive kind as (
     where k.steps < $max_types
 ), sample as (
     (select r.id, r.journal_day, r.tenant, r.type from receipts r
-     where (r.tenant, r.id) <= ($tenant::text, $before_id::uuid)
-       and (r.tenant, r.id) >= ($tenant, '00000000-0000-0000-0000-000000000000'::uuid)
+     where (r.tenant, r.id) <= ($tenant::text, $before_id::uuid) and r.tenant >= $tenant
      order by r.tenant desc, r.id desc limit $newest_events)
     union all
     select n.* from kind k

@@ -1,5 +1,5 @@
 -- Replay jobs as users see them.
--- Idioms (docs/internals/sql.md): unmerged query, range match, index order.
+-- Idioms (docs/internals/sql.md): unmerged query, range match, late bound, index order.
 
 -- name: lock_replayed_endpoint
 -- parameters: tenant, endpoint
@@ -14,11 +14,11 @@ select e.name from endpoints e where e.tenant = $1 and e.id = $2 and e.removed_a
 insert into replays (tenant, endpoint_id, id, mode, types, since, until, dry_run, as_listed, is_restricted,
                      first_receipt, last_receipt)
 values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run, $as_listed, $is_restricted,
-        (select r.id from receipts r
-         where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and (r.tenant, r.id) < ($tenant, $before_id::uuid)
+        (select case when r.id < $before_id::uuid then r.id end from receipts r
+         where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and r.tenant <= $tenant
          order by r.tenant, r.id limit 1),
-        (select r.id from receipts r
-         where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and (r.tenant, r.id) < ($tenant, $before_id::uuid)
+        (select case when r.id >= $from_id then r.id end from receipts r
+         where (r.tenant, r.id) < ($tenant, $before_id) and r.tenant >= $tenant
          order by r.tenant desc, r.id desc limit 1))
 returning *;
 

@@ -3,7 +3,7 @@
 -- Each walk_* statement scans up to `window` index entries between two receipt ids, which are both excluded, and
 -- returns one row. `found` holds the first `limit` matching receipts. `reached` is the last receipt that it scanned, or
 -- null at the end. Only the branch for the requested direction runs.
--- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, index order, split scan, hashed key.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, late bound, index order, split scan, hashed key.
 
 -- name: walk_messages
 -- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, tag, receipts
@@ -14,15 +14,15 @@ with oldest_first as (
     where $receipts::uuid[] is null
       and $is_ascending::boolean
       and (r.tenant, r.id) > ($tenant, $low_id::uuid)
-      and (r.tenant, r.id) < ($tenant, $high_id::uuid)
+      and r.tenant <= $tenant
     order by r.tenant, r.id
     limit $window
 ), newest_first as (
     select r.id, r.type, r.journal_day, r.void_at from receipts r
     where $receipts is null
       and not $is_ascending
-      and (r.tenant, r.id) > ($tenant, $low_id::uuid)
       and (r.tenant, r.id) < ($tenant, $high_id::uuid)
+      and r.tenant >= $tenant
     order by r.tenant desc, r.id desc
     limit $window
 ), preselected as (
@@ -36,6 +36,8 @@ with oldest_first as (
 ), seen as materialized (
     select r.*, row_number() over () as scan_order
     from (select * from oldest_first union all select * from newest_first union all select * from preselected) r
+    where r.id > $low_id
+      and r.id < $high_id
 ), matching as (
     select s.id, s.scan_order from (select * from seen order by scan_order offset 0) s
     cross join lateral (

@@ -2,7 +2,7 @@
 --
 -- Counting stops at `p_of_each` per group, or at the group's equal share of `p_in_all`. `more` is set if it stopped
 -- early. The planner settings force ordered index scans, so the cost does not grow with the size of a group.
--- Idioms (docs/internals/sql.md): unmerged query, range match, index order, skip scan, plan switch.
+-- Idioms (docs/internals/sql.md): unmerged query, range match, late bound, index order, skip scan, plan switch.
 create or replace function group_dead_letters(
     p_tenant text, p_endpoint uuid, p_reason dead_reason, p_groups integer, p_in_all integer, p_of_each integer
 ) returns table (
@@ -38,24 +38,24 @@ begin
     cross join lateral (select e0.name, e0.removed_at from endpoints e0 where e0.id = g.endpoint_id offset 0) e
     cross join lateral (
         select count(*) from (
-            select from deliveries d
-            where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
-              and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
+            select d.dead_reason from deliveries d
+            where d.tenant = p_tenant
+              and (d.endpoint_id, d.dead_reason) >= (g.endpoint_id, g.dead_reason) and d.endpoint_id <= g.endpoint_id
               and d.status = 'dead' and d.discarded_at is null
-            order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit s.max_count + 1
+            order by d.endpoint_id, d.dead_reason, d.dead_at limit s.max_count + 1
         ) counted
+        where counted.dead_reason = g.dead_reason
     ) c
+    -- The group has an entry, so the first one from either end belongs to it.
     cross join lateral (
         select d.dead_at from deliveries d
         where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
-          and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
           and d.status = 'dead' and d.discarded_at is null
         order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1
     ) o
     cross join lateral (
         select d.dead_at from deliveries d
-        where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
-          and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
+        where (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
           and d.status = 'dead' and d.discarded_at is null
         order by d.tenant desc, d.endpoint_id desc, d.dead_reason desc, d.dead_at desc limit 1
     ) n
