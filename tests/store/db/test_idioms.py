@@ -65,7 +65,7 @@ def test_the_page_lists_exactly_the_idioms_that_files_name():
 
 def test_no_row_comparison_ends_a_scan():
     for file, text in live_files().items():
-        assert not comparisons_that_end_a_scan(text), f"Use a late bound in {file}. See {PAGE}."
+        assert not comparisons_that_end_a_scan(text), f"End the scan in {file} as {PAGE} describes."
 
 
 def test_a_comparison_that_ends_a_scan_is_found():

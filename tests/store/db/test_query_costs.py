@@ -315,6 +315,14 @@ EMPTY_PERIOD = {
 """Arguments that select no event, and leave all of them beyond the end of the scan. Other arguments are null."""
 
 
+async def empty_period_blocks(session: ProfiledSession, name: str) -> int:
+    arguments = {parameter: EMPTY_PERIOD.get(parameter) for parameter in statements.load()[name].parameters}
+    await on(session.harness.database).fetch(name, **arguments)  # The first call also reads the system catalog.
+    session.messages.clear()
+    await on(session.harness.database).fetch(name, **arguments)
+    return session.blocks
+
+
 @pytest.mark.parametrize(
     "name",
     [
@@ -332,10 +340,17 @@ EMPTY_PERIOD = {
 async def test_scan_of_an_empty_period_does_not_read_the_other_periods(
     small: ProfiledSession, deep: ProfiledSession, name: str
 ) -> None:
-    arguments = {parameter: EMPTY_PERIOD.get(parameter) for parameter in statements.load()[name].parameters}
-    for session in (deep, small):
-        await on(session.harness.database).fetch(name, **arguments)
-    assert deep.blocks <= MAX_RATIO * small.blocks
+    assert await empty_period_blocks(deep, name) <= MAX_RATIO * await empty_period_blocks(small, name)
+
+
+@pytest.mark.parametrize("name", ["walk_open_receipts", "transaction_cutoff"])
+async def test_scan_of_an_empty_period_does_not_read_finished_deliveries_that_await_vacuum(
+    small: ProfiledSession, name: str
+) -> None:
+    before = await empty_period_blocks(small, name)
+    await small.harness.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
+    await small.harness.sql("update deliveries set discarded_at = now()")
+    assert await empty_period_blocks(small, name) <= MAX_RATIO * before
 
 
 async def test_count_of_a_small_group_does_not_read_the_large_ones(
@@ -346,7 +361,8 @@ async def test_count_of_a_small_group_does_not_read_the_large_ones(
         dead_letters = DeadLetters(session.harness.database, max_per_group=PAGE)
         await dead_letters.groups(TENANT, limit=PAGE)  # The first call also reads the system catalog.
         session.messages.clear()
-        await dead_letters.groups(TENANT, limit=PAGE)
+        page = await dead_letters.groups(TENANT, limit=PAGE)
+        assert sum(group.count for group in page.groups if group.reason == DeadReason.EXHAUSTED) == 10
     assert deep.blocks <= MAX_RATIO * small.blocks
 
 

@@ -266,12 +266,12 @@ with dated_ahead as (
     -- A clock that was ahead may have left dead letters in the future.
     select newest from greatest(
         (select d.dead_at from deliveries d
-         where d.tenant between $tenant and $tenant
+         where d.tenant = any (array[$tenant::text]) and d.dead_at > now()
            and d.status = 'dead'
            and d.discarded_at is null
          order by d.tenant desc, d.dead_at desc, d.id desc limit 1),
         (select r.unrouted_at from receipts r
-         where r.tenant between $tenant and $tenant
+         where r.tenant = any (array[$tenant]) and r.unrouted_at > now()
            and r.unrouted_at is not null
          order by r.tenant desc, r.unrouted_at desc, r.id desc limit 1)) as newest
 )

@@ -118,22 +118,19 @@ select (select f.id from floor f) as floor,
 -- Scan unfinished deliveries, skipping from one receipt to the next, and merge in leased deliveries, which
 -- that index omits, and unrouted events.
 with recursive step as (
-    select first_delivery_id(n.id) as id, 1 as steps from (
-        select d.id from deliveries d
-        where (d.tenant, d.id) <= ($tenant, $last_delivery::uuid) and d.tenant >= $tenant
-          and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
-        order by d.tenant desc, d.id desc limit 1
-    ) n
-    where n.id >= $from_id::uuid
+    (select first_delivery_id(d.id) as id, 1 as steps from deliveries d
+     where d.tenant = any (array[$tenant::text]) and d.id <= $last_delivery::uuid and d.id >= $from_id::uuid
+       and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
+     order by d.tenant desc, d.id desc limit 1)
     union all
-    select first_delivery_id(n.id), s.steps + 1 from step s
+    select n.id, s.steps + 1 from step s
     cross join lateral (
-        select d.id from deliveries d
-        where (d.tenant, d.id) < ($tenant, s.id) and d.tenant >= $tenant
+        select first_delivery_id(d.id) as id from deliveries d
+        where d.tenant = any (array[$tenant]) and d.id < s.id and d.id >= $from_id
           and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
         order by d.tenant desc, d.id desc limit 1
     ) n
-    where s.steps < $window and n.id >= $from_id
+    where s.steps < $window
 ), open as materialized (
     select s.id from step s
     union
