@@ -337,25 +337,19 @@ async def empty_period_blocks(session: ProfiledSession, name: str) -> int:
         "transaction_cutoff",
     ],
 )
-async def test_scan_of_an_empty_period_does_not_read_the_other_periods(
-    small: ProfiledSession, deep: ProfiledSession, name: str
-) -> None:
+async def test_empty_period_cost_is_flat(small: ProfiledSession, deep: ProfiledSession, name: str) -> None:
     assert await empty_period_blocks(deep, name) <= MAX_RATIO * await empty_period_blocks(small, name)
 
 
 @pytest.mark.parametrize("name", ["walk_open_receipts", "transaction_cutoff"])
-async def test_scan_of_an_empty_period_does_not_read_finished_deliveries_that_await_vacuum(
-    small: ProfiledSession, name: str
-) -> None:
+async def test_empty_period_cost_is_flat_with_rows_that_await_vacuum(small: ProfiledSession, name: str) -> None:
     before = await empty_period_blocks(small, name)
     await small.harness.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
     await small.harness.sql("update deliveries set discarded_at = now()")
     assert await empty_period_blocks(small, name) <= MAX_RATIO * before
 
 
-async def test_count_of_a_small_group_does_not_read_the_large_ones(
-    small: ProfiledSession, deep: ProfiledSession
-) -> None:
+async def test_small_group_cost_is_flat_beside_large_groups(small: ProfiledSession, deep: ProfiledSession) -> None:
     for session in (deep, small):
         await skip_all_but_ten_dead_letters(session)
         dead_letters = DeadLetters(session.harness.database, max_per_group=PAGE)
