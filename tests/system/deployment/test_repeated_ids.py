@@ -9,12 +9,12 @@ import pytest
 from tests.released.database.vendors import sign
 from tests.support.installation import api
 from tests.support.releases import PREVIOUS, ReleasedCode
-from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import from_release, stop_and_migrate
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import from_release, stop_and_migrate
 from tests.system.ingest.vendor_installation import new_key
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
-old, installation = test_upgrade.old, test_upgrade.installation
+old, installation = upgrading.old, upgrading.installation
 
 PAYLOADS = "select payload from journal where source = 'desk' and erased_at is null order by number"
 SOURCE = {

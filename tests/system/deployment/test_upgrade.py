@@ -1,6 +1,5 @@
 """The previous release keeps working during an upgrade, and an older one must stop (`docs/operations/upgrading.md`)."""
 
-import asyncio
 import json
 import re
 import signal
@@ -9,7 +8,6 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager, contextmanager, nullcontext
-from uuid import uuid4
 
 import asyncpg
 import pytest
@@ -21,24 +19,30 @@ from tests.extras.svix.api.harness import Server
 from tests.released.database.vendors import ingest_path, sign
 from tests.store.db.test_fence_hold import migrate_until
 from tests.support.gates import gate
-from tests.support.installation import Installation, add_endpoint, api, eventually, kill
+from tests.support.installation import add_endpoint, api, eventually, kill
 from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE, ReleasedCode
 from tests.support.servers.pgbouncer import PgBouncer
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
-from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import (
+    TIMEOUT_SECONDS,
+    from_release,
+    publish,
+    retry_503,
+    stop_and_migrate,
+    stop_services,
+    wait_for_open_receipts,
+)
 
 pytestmark = pytest.mark.requires_tool("git")
+old, installation = upgrading.old, upgrading.installation
 
-TIMEOUT_SECONDS = 90.0
 PRODUCERS, PAUSE_SECONDS = 2, 0.05
 
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
 EXEMPT_ROUTES = re.compile(r"GET /(healthz|metrics|console(/(static|oidc)/.*)?|api/v1/(openapi.json|health(/ping)?))")
 """The routes that need no database, and Svix's health check, which reports a failure with 500 as Svix does."""
 
-HAS_PROCESSES = """
-select exists (select from pg_stat_activity where datname = current_database() and application_name like 'relay %')
-"""
 # A migration records itself, and a changed object gets a new row version.
 CATALOG = """
 select 'migration', number::text from schema_migrations
@@ -52,49 +56,8 @@ where datname = current_database() and pid <> pg_backend_pid() and backend_type 
 """
 
 
-def from_release(*versions):
-    releases = [each for each in RELEASES if each.version in versions]
-    return pytest.mark.parametrize("old", releases, indirect=True, ids=lambda release: release.version)
-
-
-@pytest.fixture(scope="module")
-def old(request, tmp_path_factory):
-    """The previous release, unless the test uses `from_release`."""
-    return ReleasedCode(getattr(request, "param", PREVIOUS), tmp_path_factory.mktemp("release"))
-
-
-@pytest.fixture
-def installation(old, database_server, template_database, tmp_path, request):
-    """An installation that the old release created, with its gateway and dispatcher running."""
-    with fresh_database(database_server, template_database) as dsn:
-        for installation in managed(Installation(tmp_path, dsn, LONG_TIMEOUTS), request):
-            asyncio.run(installation.fetch("drop schema public cascade"))
-            asyncio.run(installation.fetch("create schema public"))
-            with old.running_in(installation):
-                assert len(json.loads(installation.run("migrate", "--json").stdout)["applied"]) == old.release.schema
-                services = installation.gateway(), installation.dispatcher()
-            assert all(service.started for service in services)
-            yield installation
-
-
-def publish(client, statuses):
-    """Post a unique event, and record the response's status under its body."""
-    key = uuid4().hex
-    response = client.post("/v1/events", json={"type": "order.paid", "key": key}, headers={"Idempotency-Key": key})
-    statuses[response.request.content] = response.status_code
-    return response
-
-
 def receipt_path(response):
     return f"/v1/receipts/{response.json()['receipt_id']}"
-
-
-def retry_503(request):
-    """Return a successful response. A migration can fail one prepared statement on each pooled connection."""
-    for _ in range(10):
-        if (response := request()).status_code != 503:
-            break
-    return response.raise_for_status()
 
 
 @contextmanager
@@ -145,11 +108,6 @@ async def migrate_step_by_step(installation, gateway, statuses):
     converted = installation.run("migrate", timeout=TIMEOUT_SECONDS)  # Only the command converts the endpoints.
     assert converted.returncode == 0, converted.stderr
     deliver_one()
-
-
-async def wait_for_open_receipts(installation):
-    query = "select bool_and(outcome is not distinct from 'delivered') from receipts"
-    await eventually(lambda: installation.value(query), TIMEOUT_SECONDS, "every receipt is delivered")
 
 
 @pytest.mark.slow
@@ -383,23 +341,6 @@ async def test_new_feature_fences_out_a_gateway_behind_a_pooler(old, installatio
         await wait_until_fenced(old_gateway)
         assert unfenced_routes(old, old_gateway, key) == {}
         assert old_gateway.stop() == 0
-
-
-async def stop_services(installation):
-    async def is_disconnected():
-        return not await installation.value(HAS_PROCESSES)
-
-    for service in installation.services:
-        assert service.stop() == 0
-    await eventually(is_disconnected, TIMEOUT_SECONDS, "the old sessions end")
-
-
-async def stop_and_migrate(installation):
-    """Stop the old processes, and return the result of `relay migrate`."""
-    await stop_services(installation)
-    done = installation.run("migrate", timeout=TIMEOUT_SECONDS)
-    assert done.returncode == 0, done.stderr
-    return done
 
 
 @from_release(RELEASES[-2].version)

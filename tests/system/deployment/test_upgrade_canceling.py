@@ -7,12 +7,11 @@ import pytest
 
 from relay.store.endpoints.excluded import PAGE_SIZE, PROMPT_PAGES
 from tests.support.installation import api, eventually
-from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, retry_503
-from tests.system.deployment.test_upgrade_skips import migrate
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import TIMEOUT_SECONDS, from_release, retry_503, run_migrate
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
-old, installation = test_upgrade.old, test_upgrade.installation
+old, installation = upgrading.old, upgrading.installation
 
 BATCH = 100
 EXCLUDED = PAGE_SIZE * PROMPT_PAGES + BATCH  # More than the request itself cancels.
@@ -39,7 +38,7 @@ def start_canceling(gateway, receiver):
 async def test_other_version_finishes_a_cancellation(old, installation, receiver, is_rollback):
     gateway, old_dispatcher = installation.services
     assert old_dispatcher.stop() == 0
-    migrate(installation)
+    run_migrate(installation)
     if is_rollback:
         assert gateway.stop() == 0
         gateway = installation.gateway()

@@ -4,11 +4,11 @@ import pytest
 
 from tests.support.installation import add_endpoint, eventually, post
 from tests.support.servers.scripted_server import ScriptedServer
-from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, stop_and_migrate
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import TIMEOUT_SECONDS, from_release, stop_and_migrate
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
-old, installation = test_upgrade.old, test_upgrade.installation
+old, installation = upgrading.old, upgrading.installation
 
 STATES = """
     select array_agg(case when d.replaced_by is null then d.status::text else 'replaced' end order by e.name, d.id) = $1

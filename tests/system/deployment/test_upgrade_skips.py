@@ -6,11 +6,11 @@ import re
 import pytest
 
 from tests.support.installation import api, eventually
-from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, retry_503
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import TIMEOUT_SECONDS, from_release, retry_503, run_migrate
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
-old, installation = test_upgrade.old, test_upgrade.installation
+old, installation = upgrading.old, upgrading.installation
 
 
 class Endpoints:
@@ -70,11 +70,6 @@ class Endpoints:
         return [json.loads(each.body)["label"] for each in self._receiver.received() if each.query == name]
 
 
-def migrate(installation):
-    migrated = installation.run("migrate", timeout=TIMEOUT_SECONDS)
-    assert migrated.returncode == 0, migrated.stderr
-
-
 @from_release("0.12.0")
 async def test_upgrade_converts_only_what_relays_own_disabling_skipped(installation, receiver):
     old_gateway, old_dispatcher = installation.services
@@ -97,7 +92,7 @@ async def test_upgrade_converts_only_what_relays_own_disabling_skipped(installat
     for name in ("confirmed", "resumed", "manual"):
         endpoints.act(name, "resume")
 
-    migrate(installation)
+    run_migrate(installation)
     endpoints.post("ordered", "old gateway")
     endpoints.gateway = installation.gateway()
     assert installation.dispatcher().started
@@ -130,7 +125,7 @@ async def test_previous_release_sends_the_missing_events_after_a_rollback(old, i
         endpoints.act(name, "dismiss")
         endpoints.post(name, "before")
 
-    migrate(installation)
+    run_migrate(installation)
     new_services = [installation.gateway()]
     if is_converted:
         new_services.append(installation.dispatcher())
@@ -165,7 +160,7 @@ async def test_dismissal_by_the_previous_release_holds_after_the_next_upgrade(ol
     endpoints.act("earlier", "dismiss")
     endpoints.post("earlier", "kept")
 
-    migrate(installation)
+    run_migrate(installation)
     for service in old_services:
         assert service.stop() == 0
     new_services = installation.gateway(), installation.dispatcher()

@@ -8,11 +8,11 @@ import pytest
 
 from tests.support.installation import api, eventually
 from tests.support.releases import PREVIOUS, ReleasedCode
-from tests.system.deployment import test_upgrade
-from tests.system.deployment.test_upgrade import TIMEOUT_SECONDS, from_release, stop_and_migrate
+from tests.system.deployment import upgrading
+from tests.system.deployment.upgrading import TIMEOUT_SECONDS, from_release, stop_and_migrate
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
-old, installation = test_upgrade.old, test_upgrade.installation
+old, installation = upgrading.old, upgrading.installation
 
 SCRIPT = {"code": "function handler(w) { delete w.payload.email; return w }"}
 ENDPOINTS = {
