@@ -10,9 +10,10 @@ from uuid import UUID
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import AttemptsRecorded
-from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult, RedriveStore, RedriveTransaction
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.request_keys.atomic import RequestKey
+from relay.store.request_keys.outcomes import StoredResponse
 from tests.support.dispatching import TENANT, DispatchHarness
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 

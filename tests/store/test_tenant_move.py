@@ -100,6 +100,20 @@ async def test_applied_secrets_stay_on_record(source, target, database_dsn, targ
     assert moved.matches(SECRET, {Secret("old")})
 
 
+async def test_a_secret_keeps_its_origin(source, target, database_dsn, target_dsn):
+    first, applied, unknown = [await source.add_endpoint(tenant=TENANT) for _ in range(3)]
+    for endpoint_id, fields in ((applied, ["secret"]), (unknown, None)):
+        await source.sql(
+            "update secrets k set created_at = now(), applied_fields = $2"
+            " from endpoints e where e.id = $1 and k.id = e.secret_id",
+            endpoint_id,
+            fields,
+        )
+    assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
+    moved = AppliedStore(target.database, target.vault, TENANT)
+    assert [await moved.was_changed_outside(each, SECRET) for each in (first, applied, unknown)] == [False, False, True]
+
+
 async def test_vendor_sources_keep_their_urls_and_secrets(source, target, database_dsn, target_dsn):
     credentials = CredentialFactory(source.database, source.vault)
     await credentials.key("admin")

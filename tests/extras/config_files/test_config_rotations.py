@@ -5,12 +5,12 @@ from itertools import permutations
 import pytest
 
 from relay.extras.config_files.services.writing import MAX_ATOMIC_CHANGES
-from relay.store.config_files.applied import AppliedStore
 from tests.extras.config_files.applying import URL, apply, export, forget_applies
 from tests.services.endpoints.editing import change, destination
 from tests.services.sources.management import authenticate
 from tests.services.sources.vendor_sources import secrets
 from tests.store.harness import TENANT
+from tests.support.backfills import run_backfill
 
 ONE, TWO, THREE, FOUR = ("whsec_" + letter * 32 for letter in "ABCD")
 ENTRIES = {"sources": {"provider": "stripe"}, "endpoints": {"url": URL}}
@@ -181,14 +181,71 @@ async def test_without_a_record_a_secret_that_an_apply_changed_last_is_replaced(
     assert await apply(harness, file_with(section, FOUR)) == [f"change {section} a"]
 
 
-async def test_a_change_that_is_too_old_to_find_counts_as_made_outside(harness):
-    created = await harness.create(name="a")
-    await harness.create(name="b")
-    deps = harness.api.state.deps
-    _, endpoint = await deps.endpoints.list(TENANT, limit=2)
-    store = AppliedStore(deps.database, deps.credentials.vault, TENANT)
-    assert not (await store.last_changes()).may_be_outside(created["id"], endpoint.created_at, "secret")
-    assert (await store.last_changes(window=1)).may_be_outside(created["id"], endpoint.created_at, "secret")
+@both_sections
+async def test_the_first_apply_replaces_the_secret_that_an_owner_was_created_with(harness, section):
+    await harness.send("POST", f"/v1/{section}", ENTRIES[section] | {"name": "a", "secret": ONE})
+    assert await apply(harness, file_with(section, TWO)) == [f"change {section} a"]
+
+
+@both_sections
+async def test_a_secret_of_unknown_origin_stays(harness, section):
+    for secret in (ONE, TWO):
+        await harness.send("POST", "/v1/config/apply", {"config": file_with(section, secret)})
+    await forget_applies(harness)
+    await harness.sql("update secrets set applied_fields = null")
+    assert await apply(harness, file_with(section, THREE)) == []
+    assert await current_secret(harness, section) == TWO
+
+
+async def upgrade(harness):
+    """Leave only the audit log to show what the applies did, and run the upgrade's backfill."""
+    await forget_applies(harness)
+    await harness.sql("update secrets set applied_fields = null")
+    await run_backfill(harness, "applied_secrets")
+
+
+@both_sections
+@pytest.mark.parametrize("rotated", ["never", "before the upgrade", "after the upgrade"])
+async def test_the_upgrade_finds_the_signing_secrets_that_an_apply_set(harness, section, rotated):
+    for secret in (ONE, TWO):
+        await harness.send("POST", "/v1/config/apply", {"config": file_with(section, secret)})
+    if rotated == "before the upgrade":
+        await rotate(harness, section, THREE)
+    await upgrade(harness)
+    if rotated == "after the upgrade":
+        await rotate(harness, section, THREE)
+
+    await apply(harness, file_with(section, FOUR))
+
+    assert await current_secret(harness, section) == (FOUR if rotated == "never" else THREE)
+
+
+CREDENTIALS = {
+    "header": lambda token: {"headers": {"Authorization": token}},
+    "url": lambda token: {"url": f"{URL}?token={token}"},
+    "oauth2": lambda token: {"oauth2": {"token_url": URL, "client_id": "relay", "client_secret": token}},
+    "variable": lambda token: {
+        "transformation": {"code": "function handler(w) { return w }", "variables": {"API_TOKEN": token}}
+    },
+}
+
+
+@pytest.mark.parametrize("fields_with", CREDENTIALS.values(), ids=CREDENTIALS)
+@pytest.mark.parametrize("is_last_by_apply", [True, False])
+async def test_the_upgrade_finds_the_credentials_that_an_apply_set(harness, fields_with, is_last_by_apply):
+    def file(token):
+        return {"endpoints": {"a": {"url": URL} | fields_with(token)}}
+
+    await apply(harness, file("hunter1"))
+    endpoint = await find(harness, "endpoints")
+    await change(harness, endpoint, **fields_with("hunter2"))
+    assert await apply(harness, file("hunter3")) == ["change endpoints a"]
+    if not is_last_by_apply:
+        await change(harness, endpoint, **fields_with("hunter4"))
+        await change(harness, endpoint, **fields_with("hunter5"))
+    await upgrade(harness)
+
+    assert bool(await apply(harness, file("hunter6"))) == is_last_by_apply
 
 
 async def test_a_revoked_secret_in_between_does_not_make_the_stale_one_look_new(harness):

@@ -15,8 +15,9 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import IdempotentReplay, ReceiptsClosed, ReceiptsRedriven
-from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.redrive import RedriveStore, RedriveTransaction
+from relay.store.request_keys.atomic import RequestKey
+from relay.store.request_keys.outcomes import StoredResponse
 from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON, Harness
 from tests.support.asgi import Reply, call
 

@@ -14,7 +14,6 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter, UnknownConsumer
 from relay.store.dead_letters.bulk import BulkLimits, BulkResult
-from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.listing import DeadLetterCursor
 from relay.store.dead_letters.redrive import (
     NotRedrivable,
@@ -26,6 +25,7 @@ from relay.store.dead_letters.redrive import (
 from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.history.listing import HistoryReader
 from relay.store.history.receipts import DeliveryView, ReceiptView
+from relay.store.request_keys.outcomes import StoredResponse
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
 from tests.store.verification import run_verification
 

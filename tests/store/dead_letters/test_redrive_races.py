@@ -16,8 +16,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, Deliver
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter
-from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveStore, RedriveTransaction
+from relay.store.request_keys.outcomes import StoredResponse
 from tests.store.harness import TENANT, Harness, attempt, event, single_connection
 from tests.support.variants import slow_after
 

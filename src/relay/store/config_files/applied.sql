@@ -38,26 +38,21 @@ update endpoints e set applied_fields = coalesce($fields, e.applied_fields)
 where e.tenant = $tenant and e.name = $name and e.removed_at is null
 returning e.id;
 
--- name: list_last_changes
--- parameters: tenant, window
--- index: audit_page
--- Scan the newest audit entries, and return whether an apply made the last change of each resource's field.
--- Every row has `since`, which is null unless older entries may exist. Without changes, one row has only that.
-with scanned as materialized (
-    select a.id, a.at, a.subject, a.action, a.changes, a.details from audit a
-    where a.tenant = $tenant order by a.at desc, a.id desc limit $window::bigint
-), scan_end as (
-    select case when count(*) = $window::bigint then min(s.at) end as since from scanned s
-), latest as (
-    select distinct on (s.subject, changed.field)
-           s.subject, changed.field, s.details ->> 'via' is not distinct from 'apply' as is_by_apply
-    from scanned s
-    cross join lateral (
-        select c ->> 'field' from jsonb_array_elements(s.changes) c
-        union all
-        select 'secret'
-        where s.action in ('source.rotate', 'endpoint.rotate_secret') or s.details @> '{"new_secret": true}'
-    ) changed (field)
-    order by s.subject, changed.field, s.at desc, s.id desc
+-- name: is_first_or_applied_secret
+-- parameters: owner_id, field
+-- index: endpoints_pkey, sources_pkey, secrets_pkey
+-- Return whether the field's current value was stored in the transaction that created its owner, or by an apply.
+with owner as materialized (
+    select s.created_at, s.secret_id from sources s where s.id = $owner_id
+    union all
+    select e.created_at,
+           case $field::text
+               when 'secret' then e.secret_id
+               when 'transformation' then (select t.secret_id from transformations t
+                                           where t.endpoint_id = e.id and t.revision = e.transformation_revision)
+               else e.config_secret_id
+           end
+    from endpoints e where e.id = $owner_id
 )
-select e.since, l.subject, l.field, l.is_by_apply from scan_end e left join latest l on true;
+select (select k.created_at = o.created_at or $field = any (k.applied_fields) from secrets k where k.id = o.secret_id)
+from owner o;

@@ -1,21 +1,7 @@
--- Requests and jobs that act on dead letters.
+-- Jobs that act on dead letters.
 --
 -- The dead-letter queue has no table. It consists of the `dead` deliveries that are not discarded, and the receipts
 -- that have an `unrouted_at`.
-
--- The idempotency keys of every API call except publishing, kept up to 24 hours.
-create table request_keys (
-    tenant text not null,
-    key text not null,
-    fingerprint bytea not null,  -- A hash of the request. Another request with the same key is a conflict.
-    status smallint,  -- The stored response's status and body. They are null until the request has finished.
-    answer bytea,
-    expires_at timestamptz not null,
-    running_until timestamptz,  -- A request that has no response by then was interrupted. See auth/responses.py.
-    primary key (tenant, key)
-);
-alter table request_keys alter answer set statistics 0;  -- An erasure cannot reach the samples in `pg_stats`.
-create index request_keys_expiry on request_keys (expires_at);
 
 -- The console's bulk resends and discards, and large dismissals, which run in the background. A tenant keeps its latest 100.
 create table dead_letter_jobs (

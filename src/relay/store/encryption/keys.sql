@@ -63,6 +63,12 @@ delete from secrets k where k.id = $1;
 -- Like a rejection's key, the secret never ages, so that no release prunes it as unused.
 update secrets k set created_at = 'infinity' where k.id = $1;
 
+-- name: mark_applied_secret
+-- parameters: id
+-- index: secrets_pkey
+-- Record that an apply set this signing secret.
+update secrets k set applied_fields = '{secret}' where k.id = $1;
+
 -- name: count_secrets_by_key
 -- parameters:
 -- index:

@@ -8,7 +8,10 @@ create table secrets (
     key_id bytea,  -- The fingerprint of the key that encrypted it. An old row has none until it is re-encrypted.
     -- On an endpoint's copy of a vendor's secret: the source's name, and whether the secret is a customer's own.
     copied_from text,
-    is_customers boolean
+    is_customers boolean,
+    -- The fields of a configuration file's entry whose value here an apply set, such as `secret` or `headers`. Any other
+    -- write stores a new row without them. See config_files/applied.py.
+    applied_fields text[]
 );
 
 -- A marker for each active or retired key. A process that can decrypt none of them has another installation's keys.

@@ -10,10 +10,11 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db.filters import DeadLetterFilter
-from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, RequestKeyReused, StoredResponse
 from relay.store.dead_letters.redrive import RedriveResult, RedriveStore, RedriveTransaction
 from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.maintenance.retention import Retention
+from relay.store.request_keys.atomic import RequestKey, RequestKeyReused
+from relay.store.request_keys.outcomes import RequestInProgress, StoredResponse
 from tests.store.harness import TENANT, Harness, attempt
 
 OTHER = "acct_other"

@@ -1,15 +1,18 @@
--- Responses to repeat for an idempotency key. They share `request_keys`, and its pruning, with re-drives.
+-- Idempotency keys that a request reserves before it runs.
+--
+-- 0.13.0 writes its lease token to `fingerprint`, and leaves `lease_token` unchanged when it takes over an expired key.
+-- So a reservation clears `fingerprint`, and every later write requires it to be null. Remove in 0.15.0.
 
 -- name: reserve_response_key
 -- parameters: tenant, key, lease_token, running_seconds, kept_seconds
 -- index: request_keys_pkey
 -- Reserve an idempotency key for a request that is about to run. Return a row if the key is new or expired.
-insert into request_keys as k (tenant, key, fingerprint, running_until, expires_at)
+insert into request_keys as k (tenant, key, lease_token, running_until, expires_at)
 values ($tenant, $key, $lease_token,
         now() + $running_seconds::double precision * interval '1 second',
         now() + $kept_seconds::double precision * interval '1 second')
 on conflict (tenant, key) do update
-    set fingerprint = excluded.fingerprint, status = null, answer = null,
+    set lease_token = excluded.lease_token, fingerprint = null, status = null, answer = null,
         running_until = excluded.running_until, expires_at = excluded.expires_at
     where k.expires_at <= now()
 returning k.key;
@@ -25,7 +28,8 @@ where k.tenant = $tenant and k.key = $key;
 -- parameters: tenant, key, lease_token
 -- index: request_keys_pkey
 -- Free an idempotency key that this request reserved, so that a retry can run.
-delete from request_keys k where k.tenant = $tenant and k.key = $key and k.fingerprint = $lease_token;
+delete from request_keys k
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;
 
 -- name: abandon_response_key
 -- parameters: tenant, key, lease_token
@@ -33,7 +37,7 @@ delete from request_keys k where k.tenant = $tenant and k.key = $key and k.finge
 -- Record that the request which holds an idempotency key has stopped without a response to store.
 update request_keys k
 set running_until = now()
-where k.tenant = $tenant and k.key = $key and k.fingerprint = $lease_token;
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;
 
 -- name: save_response
 -- parameters: tenant, key, lease_token, status, response_body
@@ -41,4 +45,4 @@ where k.tenant = $tenant and k.key = $key and k.fingerprint = $lease_token;
 -- Store the response for an idempotency key, if this request still holds the key.
 update request_keys k
 set status = $status, answer = $response_body
-where k.tenant = $tenant and k.key = $key and k.fingerprint = $lease_token;
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;

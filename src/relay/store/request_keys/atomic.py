@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from relay.store.db.calls import Connection, on, read_row
-from relay.store.db.errors import StoreBusy
+from relay.store.request_keys.outcomes import RequestInProgress, StoredResponse
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,20 +19,8 @@ class RequestKey:
     fingerprint: bytes
 
 
-@dataclass(frozen=True, slots=True)
-class StoredResponse:
-    """The response that is replayed for repeats of a request."""
-
-    status: int
-    body: bytes
-
-
 class RequestKeyReused(Exception):
     """The idempotency key was used for a different request."""
-
-
-class RequestInProgress(StoreBusy):
-    """A request with the same idempotency key is still running."""
 
 
 async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: float) -> StoredResponse | None:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from relay.store.db.calls import on
 from relay.store.db.database import Database
-from relay.store.dead_letters.idempotency import RequestInProgress, StoredResponse
+from relay.store.request_keys.outcomes import RequestInProgress, StoredResponse
 
 
 @dataclass(frozen=True, slots=True)
