@@ -1,8 +1,11 @@
 """The mapping from a delivery to a message."""
 
 import json
+from base64 import b64encode
 from dataclasses import replace
+from hashlib import sha256
 from types import SimpleNamespace
+from urllib.parse import parse_qsl
 
 import pytest
 
@@ -13,6 +16,7 @@ from relay.domain.events import ordering_key
 from relay.transports.aws import calls
 from relay.transports.http import request as http
 from relay.transports.message import prepare_messages
+from relay.transports.pubsub.publish import publish_body
 from tests.support.deliveries import claimed, destination
 
 TARGET = destination(url="amqps://mq.example.com/?exchange=all-orders")
@@ -99,3 +103,57 @@ def test_githubs_event_name_is_sent_once_and_unchanged(profile):
     message = build(delivery, replace(PREPARED, as_http=prepared))
     for headers in (build(delivery, prepared).headers, message.attributes.items()):
         assert [value for name, value in headers if name.lower() == "x-github-event"] == ["push"]
+
+
+WITH_ENVELOPE = prepare_messages(
+    replace(TARGET, options=replace(TARGET.options, send_envelope=True)),
+    None,
+    credentials=[],
+    timeout_seconds=1,
+    traces=False,
+)
+
+
+def enveloped(*forwarded):
+    """Return a message with the envelope, and the envelope's expected attributes."""
+    delivery = claimed(forwarded=forwarded)._replace(source="billing-api", schema="invoice.paid/v3")
+    return build(delivery, WITH_ENVELOPE), {
+        "Relay-Event-Source": "billing-api",
+        "Relay-Event-Tenant": TARGET.tenant,
+        "Relay-Event-Schema": "invoice.paid/v3",
+        "Content-Digest": f"sha-256=:{b64encode(sha256(delivery.payload).digest()).decode()}:",
+    }
+
+
+def test_only_the_option_adds_the_envelope():
+    message, envelope = enveloped()
+    plain = build(claimed()._replace(source="billing-api", schema="invoice.paid/v3"))
+    assert envelope.items() <= message.attributes.items()
+    assert message.attributes.keys() - plain.attributes.keys() == envelope.keys()
+
+
+CROWDING = [(ordering_key.HEADER, "1"), ("relay-query", "a=b"), ("x-shop", "a" * 1000), ("x-other", "b" * 1000)]
+
+
+@pytest.mark.parametrize("count", range(len(CROWDING) + 1))
+def test_sqs_and_sns_keep_the_whole_envelope_in_one_attribute(count):
+    message, envelope = enveloped(*CROWDING[:count])
+    resource = SimpleNamespace(account="1", name="orders", arn="arn", is_fifo=False)
+
+    attributes = json.loads(calls.send_message(resource, message, origin="").body)["MessageAttributes"]
+    published = dict(parse_qsl(calls.publish(resource, message).body.decode()))
+
+    packed = attributes["Relay-Event-Envelope"]["StringValue"]
+    assert json.loads(packed) == envelope
+    assert len(attributes) == calls.MAX_ATTRIBUTES
+    assert {"Relay-Signature", "Relay-Timestamp", "Relay-Receipt-Id", "Relay-Event-Id"} <= attributes.keys()
+    assert packed in published.values()
+
+
+def test_a_bucket_and_a_topic_keep_the_envelope_when_other_attributes_do_not_fit():
+    message, envelope = enveloped(*CROWDING, ("x-long", "c" * 2000))
+    stored = dict(calls.put_object("/key", message).headers)
+    (published,) = json.loads(publish_body(message))["messages"]
+    assert {name: stored[f"x-amz-meta-{name.lower()}"] for name in envelope} == envelope
+    assert envelope.items() <= published["attributes"].items()
+    assert "x-long" not in published["attributes"]

@@ -18,6 +18,7 @@ from relay.domain.events.routing import (
     check_event_type,
     check_pattern,
     matching_patterns,
+    shown_source,
     subscribes,
 )
 from relay.domain.filters.event import FilterInput
@@ -237,3 +238,8 @@ def test_brackets_get_no_suggestion_that_is_invalid_too():
     with pytest.raises(InvalidPattern) as raised:
         check_pattern("a b[c]")
     assert "a b_c_" not in str(raised.value)
+
+
+def test_only_a_catalog_example_shows_the_prefix_of_its_source():
+    assert shown_source("relay.test", "example:key:admin") == "key:admin"
+    assert shown_source("invoice.paid", "example:key:admin") == "example:key:admin"

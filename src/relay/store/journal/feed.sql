@@ -44,7 +44,7 @@ order by j.number;
 -- index: receipts_pkey or receipts_page, journal_pkey
 -- Void and erased events are omitted.
 select j.receipt_id, j.event_id, j.type, j.source, j.received_at, j.partition, j.number, j.content_type, j.payload,
-       j.forwarded, j.hops
+       j.forwarded, j.hops, j.schema
 from unnest($2::uuid[]) as w (id)
 cross join lateral (
     select r0.journal_day from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0

@@ -69,6 +69,19 @@ def test_payload_arrives_unchanged(destination, create):
             verify(message.body, message.attributes, SIGNING_SECRET)
 
 
+@on_every_destination(where=lambda adapter: is_pushed(adapter) and not DRIVERS[adapter.transport].has_token)
+def test_envelope_arrives(destination, create):
+    endpoint = create(send_envelope=True)
+    receipt = endpoint.receipt(endpoint.delivered(endpoint.post(FIRST, ordering_key="a")))
+    (message,) = destination.read()
+    envelope = message.attributes
+    if destination.transport in ("sqs", "sns"):
+        envelope = {name.lower(): value for name, value in json.loads(envelope["relay-event-envelope"]).items()}
+    digest = b64encode(bytes.fromhex(receipt["payload_sha256"])).decode()
+    assert (envelope["relay-event-source"], envelope["relay-event-tenant"]) == (receipt["source"], receipt["tenant"])
+    assert envelope["content-digest"] == f"sha-256=:{digest}:"
+
+
 @on_every_destination()
 def test_binary_payload_is_carried_or_becomes_a_dead_letter(destination, create):
     check = assert_carried if destination.carries_binary else assert_dead_letter
