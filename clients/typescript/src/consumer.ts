@@ -168,8 +168,7 @@ export class Consumer {
 
   #post(action: Action | "receive", fields: object, settings: Settings): Promise<unknown> {
     const [target, body] = [`${this.#path}/${action}`, utf8(JSON.stringify(fields))];
-    const field = action === "receive" ? "data" : "applied";
-    return this.#transport.call({ ...settings, method: "POST", target, body, field, tenant: this.#options.tenant });
+    return this.#transport.call({ ...settings, method: "POST", target, body, tenant: this.#options.tenant });
   }
 }
 

@@ -1,35 +1,11 @@
 // Tell Relay's responses from those of a proxy, a login page or another server.
 //
-// No header identifies every release of Relay, so the body decides:
-// - A success is a JSON object with one of `FIELDS`, and an error is a problem document with a `code`.
-// - A deletion or a download has no such body. The client then requests `PROBE_PATH`, for which Relay returns an error.
-// - A mocked `fetch`, whose responses have no URL, cannot be a proxy, so it may return any JSON.
+// - A success has the `Relay-Version` header, and an error is a problem document with a `code`.
+// - A publish needs only its results, so that a proxy that removes the header cannot turn an accepted event into an error.
+// - A mocked `fetch`, whose responses have no URL, cannot be a proxy, so it needs no header.
 import { APIError } from "./errors.js";
 import { tagOf } from "./json.js";
 
-/** Every JSON response under `/v1` has at least one of these. */
-const FIELDS = {
-  id: "String",
-  receipt_id: "String",
-  data: "Array",
-  applied: "Number",
-  canceled: "Boolean",
-  commit_latency: "Object",
-  dry_run: "Boolean",
-  event_types: "Object",
-  external_id: "String",
-  impact: "Object",
-  matched: "Number",
-  sha256: "String",
-  token: "String",
-  versions: "Array",
-  webhooks: "Object",
-};
-export type Field = keyof typeof FIELDS;
-
-export const PROBE_PATH = "/v1/no-such-route";
-
-const DOWNLOAD = /^\/v1\/(receipts\/[^/]+\/payload|schemas\/.|attempts\/export)/;
 /** Applications read these as "already deleted" or "already exists". */
 const RESOURCE_STATUSES = [404, 409, 410];
 
@@ -40,26 +16,23 @@ export interface Received {
   body: unknown;
 }
 
-/** Return whether a 2xx response is Relay's, or undefined if only a probe can tell. `field` is one that it must have. */
-export function recognize(method: string, target: string, received: Received, field?: Field): boolean | undefined {
-  const { response, bytes, body } = received;
-  const isFreeForm = (method === "GET" && DOWNLOAD.test(target)) || !target.startsWith("/v1/");
-  if (!response.url) return isFreeForm || body !== bytes || (!bytes.length && (method !== "POST" || response.status === 204));
-  if (method === "DELETE" && response.status === 204) return undefined;
-  if (method === "POST" && target === "/v1/events/batch") return hasField(body, "data") && Object(body).data.every(isResult);
-  // Only a canceled replay or recovery has a body after a DELETE. An `id` would match too many other servers.
-  if (!isFreeForm) return hasField(body, method === "DELETE" ? "dry_run" : field);
-  if (response.headers.get("Content-Security-Policy")?.includes("default-src 'none'")) return true; // Relay sends it with a payload.
-  return response.headers.get("Content-Type")?.includes("html") ? false : undefined;
+/** Return whether this is a 2xx response from Relay. */
+export function isRelaysSuccess(method: string, target: string, { response, bytes, body }: Received): boolean {
+  if (!response.ok) return false;
+  if (!response.url) return method !== "POST" || body !== bytes || response.status === 204;
+  if (target === "/v1/events") return isReceipt(body);
+  if (target === "/v1/events/batch") return Array.isArray(Object(body).data) && Object(body).data.every(isResult);
+  // A public route, such as `/healthz`, does not name the version.
+  if (!target.startsWith("/v1/")) return !response.headers.get("Content-Type")?.includes("html");
+  return response.headers.has("Relay-Version");
+}
+
+function isReceipt(body: unknown): boolean {
+  return typeof Object(body).receipt_id === "string";
 }
 
 function isResult(item: unknown): boolean {
-  return hasField(item, "receipt_id") || typeof Object(item).error?.code === "string";
-}
-
-export function hasField(body: unknown, field?: Field): boolean {
-  const names = field ? [field] : (Object.keys(FIELDS) as Field[]);
-  return names.some((name) => tagOf(Object(body)[name]) === FIELDS[name]);
+  return isReceipt(item) || typeof Object(item).error?.code === "string";
 }
 
 /** Return the error for a response that is not a success of Relay's. */
@@ -67,7 +40,8 @@ export function toError({ response, bytes, body }: Received, retryAfter?: number
   const { status } = response;
   const location = response.headers.get("Location");
   const content = location ? `a redirect to ${location}` : JSON.stringify(new TextDecoder().decode(bytes.subarray(0, 200)));
-  const described = { detail: `Unexpected response: ${status} with ${content}. Check that the URL is Relay's.` };
+  const aboutHeader = response.ok ? ", and that no proxy removes the Relay-Version header" : "";
+  const described = { detail: `Unexpected response: ${status} with ${content}. Check that the URL is Relay's${aboutHeader}.` };
   const { code } = Object(body);
   const isRelays = !response.url || (typeof code === "string" && /^[a-z_]+$/.test(code));
   if (status >= 400 && (isRelays || !RESOURCE_STATUSES.includes(status))) {

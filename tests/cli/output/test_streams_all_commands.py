@@ -17,7 +17,6 @@ from typing import Any
 
 import pytest
 
-from relay.api_client.recognition import PROBE_PATH
 from relay.services.dead_letters.models import DeadLettersCounted
 from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
@@ -450,8 +449,6 @@ def api(offline: Shell) -> Iterator[ScriptedApi]:
     """Provide a fake API whose text fields contain non-ASCII and control characters."""
 
     def respond(call: Call) -> ScriptedResponse:
-        if call.path == PROBE_PATH:
-            return 404, {"code": "not_found"}
         document = RESPONSES[f"{call.method} {call.path.partition('?')[0]}"]
         return 204 if document is None else 200, document
 

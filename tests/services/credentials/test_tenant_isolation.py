@@ -131,6 +131,7 @@ OWN_TENANT_ONLY = {
     "export_config",
     "export_catalog",
     "get_aws_identity",
+    "get_version",
     "read_notices",
     "add_notice_recipient",
     "remove_notice_recipient",

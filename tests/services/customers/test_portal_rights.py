@@ -10,7 +10,7 @@ READS = {
     "list_endpoints", "get_endpoint", "list_deliveries", "list_endpoint_health", "get_endpoint_health",
     "list_receipts", "get_receipt", "wait_for_receipt", "get_payload", "get_delivery", "get_recovery",
     "list_excluded_endpoints",
-    "export_attempts", "export_catalog", "get_aws_identity",
+    "export_attempts", "export_catalog", "get_aws_identity", "get_version",
     "list_dead_letters", "group_dead_letters", "list_replays", "get_replay", "list_event_types", "get_event_type",
 }  # fmt: skip
 WRITES = {

@@ -11,6 +11,7 @@ from relay.admin.doctor import deliveries, documents
 from relay.admin.doctor.in_process import InProcessDocuments
 from relay.domain.auth.tenants import TenantKind
 from relay.settings import read
+from relay.web.version import VERSION_HEADERS
 from tests.gateway.api.harness import URL
 from tests.services.signals.doctor import doctor, levels, local_doctor
 from tests.services.sources.management import authenticate, create_source
@@ -134,7 +135,8 @@ async def test_endless_or_broken_list_does_not_hide_the_outage(harness, organiza
 
         return httpx.MockTransport(respond)
 
-    endless = levels(await doctor(listing(httpx.Response(200, json={"data": [], "next_cursor": "more"})), key))
+    page = httpx.Response(200, headers=VERSION_HEADERS, json={"data": [], "next_cursor": "more"})
+    endless = levels(await doctor(listing(page), key))
     assert (endless["customers"], endless["endpoints"], len(pages)) == ("fault", "skipped", 2 * documents.MAX_PAGES)
     broken = levels(await doctor(listing(httpx.Response(502, text="Bad Gateway")), key))
     assert (broken["customers"], broken["api"], "endpoints" in broken) == ("fault", "fault", False)

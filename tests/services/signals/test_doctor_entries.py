@@ -10,6 +10,7 @@ from relay.admin.doctor.entries import arrange
 from relay.admin.doctor.findings import MAX_NAMED
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.settings import read
+from relay.web.version import VERSION_HEADERS
 from tests.services.signals.doctor import doctor, levels, local_doctor
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust, fail, gone, succeed
@@ -53,7 +54,7 @@ def rewriting_signals(harness, change):
         if request.url.path != "/v1/signals":
             return response
         await response.aread()
-        return httpx.Response(200, json=change(response.json()))
+        return httpx.Response(200, headers=VERSION_HEADERS, json=change(response.json()))
 
     return httpx.MockTransport(respond)
 

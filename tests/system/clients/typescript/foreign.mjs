@@ -28,6 +28,16 @@ globalThis.fetch = async ({ url }) => Object.defineProperty(Response.json({ id: 
 await assert.rejects(relay.customers.delete("ada"), APIError);
 await assert.rejects(relay.sendBatch([{ type: "a", payload: {} }]), APIError);
 
+// A receipt proves a publish, even if a proxy removes `Relay-Version`.
+const receipt = { receipt_id: "rcp_1" };
+globalThis.fetch = async ({ url }) => {
+  const body = url.endsWith("/batch") ? { data: [receipt] } : receipt;
+  return Object.defineProperty(Response.json(body), "url", { value: url });
+};
+assert.deepEqual(await relay.send("a", {}), receipt);
+assert.deepEqual(await relay.sendBatch([{ type: "a", payload: {} }]), [receipt]);
+await assert.rejects(relay.receipts.get("rcp_1"), /Relay-Version/);
+
 // An application's mock needs no more than the one response.
 const responses = [new Response(null, { status: 204 }), Response.json({ uid: "ada" })];
 globalThis.fetch = async () => responses.shift();

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { APIConnectionError, APIError, Relay } from "relay-webhooks-client";
+import { APIError, Relay } from "relay-webhooks-client";
 
 const relay = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.RELAY_TENANT });
 const realFetch = globalThis.fetch;
@@ -25,15 +25,6 @@ test("a creation whose response is lost happens once", async (t) => {
   const created = await relay.endpoints.create({ transport: "pull" });
   const { data } = await relay.request("GET", "/v1/endpoints");
   assert.deepEqual(data.map(({ id }) => id), [created.id]);
-});
-
-test("a creation is not repeated on a server that ignores the key", async (t) => {
-  const fetch = t.mock.method(globalThis, "fetch", async () => Response.json({}, { status: 404 }));
-  fetch.mock.mockImplementationOnce(async () => {
-    throw new TypeError("The connection was reset.");
-  });
-  await assert.rejects(relay.endpoints.create({ transport: "pull" }), APIConnectionError);
-  assert.deepEqual(fetch.mock.calls.map((call) => call.arguments[0].method), ["POST", "GET"]);
 });
 
 test("a failed creation can be repeated with its error's key", async (t) => {
