@@ -20,11 +20,10 @@ with reopened as (
 )
 update deliveries set status = 'pending', acked_at = null where receipt_id in (select id from reopened)
 """
-# Earlier releases set `pruned_at`, and delete the receipts afterward.
-_IS_DONE = "select look_again_at > day + 1 and (pruned_at is null or swept_at is not null) from old_days"
+_IS_DONE = "select look_again_at > day + 1 from old_days"
 _MILLISECONDS = """
 select sum(total_exec_time), max(max_exec_time) from bench.pg_stat_statements
-where toplevel and query ~ 'from (advance_pruning|prune_journal_day|sweep_pruned_day)'
+where toplevel and query ~ 'from (advance_pruning|prune_journal_day)'
 """
 
 

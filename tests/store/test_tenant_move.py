@@ -175,14 +175,15 @@ async def test_append_during_leave_is_stale(source: Harness) -> None:
 
 
 async def test_disabled_endpoint_starts_a_period_on_the_new_shard(source, target, database_dsn, target_dsn):
-    await source.sql("update endpoints set status = 'disabled', status_reason = 'HTTP 410' where name = 'ledger'")
+    await source.sql("update endpoints set status = 'disabled', status_cause = 'gone' where name = 'ledger'")
     await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
     assert await target.value("select cause from disabled_periods where enabled_at is null") == "gone"
-    assert await target.count_rows("disabled_periods where is_confirmed") == 0
 
 
 async def test_endpoint_that_a_user_also_disabled_stays_out_of_recoveries(source, target, database_dsn, target_dsn):
-    endpoint = await source.value("update endpoints set status = 'disabled' where name = 'ledger' returning id")
+    endpoint = await source.value(
+        "update endpoints set status = 'disabled', status_cause = 'gone' where name = 'ledger' returning id"
+    )
     await source.endpoints.set_state(TENANT, endpoint, EndpointState.DISABLED)
     await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
     assert await target.value("select status_cause from endpoints where name = 'ledger'") == "manual"
@@ -203,7 +204,9 @@ async def move(source_dsn, target_dsn):
 
 async def test_move_changes_the_declared_tables(source, target, database_dsn, target_dsn):
     await deliver(source, 1)
-    await source.sql("update endpoints set status = 'disabled', when_disabled = 'skip' where name = 'ledger'")
+    await source.sql(
+        "update endpoints set status = 'disabled', status_cause = 'gone', when_disabled = 'skip' where name = 'ledger'"
+    )
     await source.sql("insert into email_holds values ($1, now())", TENANT)
     await source.sql("update tenants set payload_retention_seconds = 60")
     populated = await tables_containing(source, TENANT) | {"secrets", "endpoint_state", "transformations"}
@@ -246,7 +249,7 @@ async def test_returning_tenant_brings_its_changes(source, target, database_dsn,
     retired_revision = await source.value("select max(revision) from endpoints")
     await target.sql("delete from email_holds")
     await target.sql("update endpoints set removed_at = now() where name <> 'ledger'")
-    await target.sql("update endpoints set status = 'disabled' where name = 'ledger'")
+    await target.sql("update endpoints set status = 'disabled', status_cause = 'gone' where name = 'ledger'")
     await move(target_dsn, database_dsn)
     ((name, status, revision),) = await source.sql(
         "select name, status, revision from endpoints where removed_at is null"

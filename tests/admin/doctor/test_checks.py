@@ -696,9 +696,7 @@ async def test_disabled_endpoints_and_open_breakers_are_reported(database: Datab
     await check_endpoints(database, {"gone": CLOSED_PORT, "mute": CLOSED_PORT})
     assert {each.check for each in await local_doctor(database) if each.level is not Level.OK} == {"notices"}
     async with database.connection() as connection:
-        await connection.execute(
-            "update endpoints set status = 'disabled', status_reason = 'it said 410' where name = 'gone'"
-        )
+        await connection.execute("update endpoints set status = 'disabled', status_cause = 'gone' where name = 'gone'")
         await connection.execute(
             "update endpoint_state s set breaker = 'open', trips = 1, cooldown_until = now() from endpoints e"
             " where e.id = s.endpoint_id and e.name = 'mute'"

@@ -23,7 +23,7 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("update deliveries set status = 'in_flight', received_at = now()", {Loop.REAPER, Loop.RECONCILER}),
         ("update endpoints set removed_at = now()", {Loop.REAPER}),
         ("update endpoints set max_age_seconds = 60", {Loop.EXPIRER}),
-        ("update endpoints set status = 'disabled', when_disabled = 'skip'", {Loop.EXPIRER}),
+        ("update endpoints set status = 'disabled', status_cause = 'gone', when_disabled = 'skip'", {Loop.EXPIRER}),
         ("update endpoint_state set failing_since = now()", {Loop.EXPIRER}),
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
@@ -46,7 +46,7 @@ async def test_only_loops_without_work_are_idle(harness, receiver, change, busy)
     [
         "update endpoints set removed_at = now()",
         "update endpoints set max_age_seconds = 60",
-        "update endpoints set status = 'disabled', when_disabled = 'skip'",
+        "update endpoints set status = 'disabled', status_cause = 'gone', when_disabled = 'skip'",
     ],
 )
 async def test_endpoint_keeps_no_loop_running_without_a_backlog(harness, receiver, change):

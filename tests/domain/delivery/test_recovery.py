@@ -1,8 +1,9 @@
 from relay.domain.delivery.recovery import RecoveryCounts, may_enable
+from relay.domain.endpoints.stops import StopCause
 
 
 def test_only_naming_an_endpoint_overrides_its_410():
-    causes = ("failing", "gone", "manual", None)
+    causes = (*StopCause, None)
     assert [each for each in causes if may_enable(each, is_named=False)] == ["failing"]
     assert [each for each in causes if may_enable(each, is_named=True)] == ["failing", "gone"]
 

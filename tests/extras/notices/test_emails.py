@@ -191,6 +191,14 @@ async def test_rate_limit_delays_emails_and_ends_with_the_truth(harness, scene):
     assert scene.inbox.messages[0].get_content().count("ep_") == 1
 
 
+@pytest.fixture
+async def former_columns(harness):
+    await harness.sql(
+        "alter table email_recipients add column reported jsonb not null default '{}',"
+        " add column reported_dead_letters jsonb not null default '{}'"
+    )
+
+
 async def repeat_reports_in_column(harness):
     """Fill the former column `reported`, given that every report is an open one about an endpoint."""
     await harness.sql("""
@@ -200,6 +208,7 @@ async def repeat_reports_in_column(harness):
     """)
 
 
+@pytest.mark.usefixtures("former_columns")
 async def test_email_that_only_a_column_records_is_not_repeated_and_gets_its_recovery(harness, scene):
     await scene.add_failing("ada")
     assert await scene.emails() == ["ada failing"]
@@ -211,6 +220,7 @@ async def test_email_that_only_a_column_records_is_not_repeated_and_gets_its_rec
     assert await scene.emails() == ["ada recovered"]
 
 
+@pytest.mark.usefixtures("former_columns")
 async def test_recovery_that_only_a_column_records_is_not_repeated(harness, scene):
     await scene.add_failing("ada")
     assert await scene.emails() == ["ada failing"]
@@ -221,6 +231,7 @@ async def test_recovery_that_only_a_column_records_is_not_repeated(harness, scen
 
 
 @pytest.mark.parametrize("key", ["reports", "newer_reports", "handler_reports", "added_reports"])
+@pytest.mark.usefixtures("former_columns")
 async def test_upgrade_merges_the_keys_of_the_memory(harness, scene, key):
     await scene.add_failing("ada")
     assert await scene.emails() == ["ada failing"]
@@ -234,6 +245,7 @@ async def test_upgrade_merges_the_keys_of_the_memory(harness, scene, key):
     assert await harness.sql("select memory from email_recipients order by address") == before
 
 
+@pytest.mark.usefixtures("former_columns")
 async def test_upgrade_remembers_recent_dead_letters(harness, scene):
     await scene.add_failing("ada")
     await scene.emails()

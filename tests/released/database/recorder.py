@@ -89,7 +89,6 @@ DEADLINE_COLUMNS = [
     ("portal_usage", "since"),
     ("channel_checks", "checked_at"),
     ("erasures", "wait_until"),
-    ("disabled_periods", "count_at"),
     ("shared_limit_turns", "served_at"),
     ("shared_limit_turns", "awaited_until"),
     ("clock_periods", "read_at"),  # A reading in the future would make Relay move the other deadlines again.

@@ -509,7 +509,7 @@ where a.atttypid = 'timestamptz'::regtype and (a.attname = any (s.times) or s.sp
 HISTORY = """
 acked_at applied_at at canceled_at closed_at committed_at created_at dead_at discarded_at
 erased_at finished_at hour last_used_at made_at measured_at minute pruned_at read_at received_at redriven_at removed_at
-repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at swept_at
+repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at
 unrouted_at updated_at verified_at void_at withdrawn_at accepting_at gap_since gap_until
 oldest_event_at oldest_skipped_at
 """

@@ -9,8 +9,6 @@ from relay.store.maintenance.retention import Retention
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act, disable
 
-_OLDER_WRITE = "update endpoints set status = $1::text::endpoint_status, status_reason = $2"
-
 
 async def stored_cause(harness):
     ((cause,),) = await harness.sql("select status_cause from endpoints")
@@ -45,7 +43,7 @@ async def test_user_turns_off_what_relay_disabled_and_is_warned(harness):
 
     assert len(stopped.json()["warnings"]) == 1
     assert not await is_subscribed(harness)
-    assert await harness.count("disabled_periods where turned_off_at > disabled_at and is_confirmed") == 1
+    assert await harness.count("disabled_periods where turned_off_at > disabled_at") == 1
 
 
 @pytest.mark.parametrize("cause", ["manual", "failing", "gone"])
@@ -118,32 +116,3 @@ async def test_retention_turns_off_only_an_overdue_endpoint_that_skips(harness, 
 
     assert await stored_cause(harness) == cause
     assert await is_subscribed(harness) is (cause == "gone")
-
-
-@pytest.mark.parametrize(
-    ("status", "reason", "cause"),
-    [
-        ("paused", None, "manual"),
-        ("paused", "it was created in this state", "creation"),
-        ("paused", "its import from Svix is incomplete", "import"),
-        ("paused", "the upgrade could not limit it to its source", "upgrade"),
-        ("paused", "canceling excluded events; it resumes by itself", "canceling"),
-        ("disabled", "a user requested it", "manual"),
-        ("disabled", "it was deleted or disabled in Svix", "import"),
-        ("disabled", "every attempt failed for 60 s", "failing"),
-        ("disabled", "the endpoint returned 410 Gone", "gone"),
-    ],
-)
-async def test_previous_releases_write_gets_its_cause(harness, status, reason, cause):
-    await harness.create()
-    await harness.sql(_OLDER_WRITE, status, reason)
-    assert await stored_cause(harness) == cause
-    await harness.sql(_OLDER_WRITE, "active", None)
-    assert await stored_cause(harness) is None
-
-
-async def test_previous_releases_confirmation_turns_it_off(harness):
-    await disable(harness, await harness.create(when_disabled="skip"), "gone")
-    await harness.sql("update disabled_periods set is_confirmed = true")
-    assert await stored_cause(harness) == "manual"
-    assert await harness.count("disabled_periods where turned_off_at is not null") == 1

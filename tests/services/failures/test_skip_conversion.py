@@ -88,7 +88,7 @@ async def test_resend_of_failures_waits_for_the_conversion(harness, dry_run):
     assert (await harness.get(path)).json()["count"] == 3
 
 
-async def test_dismissal_by_the_previous_release_ends_the_conversion(harness):
+async def test_job_whose_events_were_dismissed_converts_nothing(harness):
     path, _ = await skip_in_old_form(harness, 2)
     await harness.sql("update disabled_periods set missing_versions = 'empty'")
 

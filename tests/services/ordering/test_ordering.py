@@ -13,7 +13,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, JSON
 from tests.services.ordering.ordered_events import BATCH, claim, drain, post
 from tests.support.asgi import call
-from tests.support.backfills import run_backfill
+from tests.support.backfills import add_sweep_columns, run_backfill
 from tests.support.claiming import seconds_to_next_due
 from tests.support.failing import exhaust, sweep
 from tests.support.pull import Consumer
@@ -86,7 +86,11 @@ async def test_swept_dead_letter_releases_its_key(harness):
     await block(harness)
     assert await drain(harness) == []
     await harness.sql(DETACH_A)
-    await harness.sql("insert into old_days select distinct journal_day, 0, now(), now() from receipts")
+    await add_sweep_columns(harness)
+    await harness.sql(
+        "insert into old_days (day, kept, look_again_at, pruned_at)"
+        " select distinct journal_day, 0, now(), now() from receipts"
+    )
     await run_backfill(harness, "sweep_pruned_days")
     assert await drain(harness) == ["b"]
 

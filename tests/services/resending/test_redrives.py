@@ -171,7 +171,7 @@ async def test_in_flight_delivery_cannot_be_redriven(harness: Harness) -> None:
 
 HELD = {
     "paused": "update endpoints set status = 'paused'",
-    "disabled": "update endpoints set status = 'disabled', status_reason = 'the endpoint returned 410 Gone'",
+    "disabled": "update endpoints set status = 'disabled', status_cause = 'gone'",
     "probe in flight": "update endpoint_state set breaker = 'half_open', probe_until = now() + interval '1 hour'",
     "held by a 429": "update endpoint_state set held_until = now() + interval '1 hour', held_reason = 'retry_after'",
 }

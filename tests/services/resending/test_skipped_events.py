@@ -12,7 +12,7 @@ from tests.services.ordering.ordered_events import claim, drain, post
 from tests.services.resending import replays
 from tests.services.resending.recoveries import finish, outage, start, step
 from tests.services.resending.replays import pending
-from tests.support.backfills import run_backfill
+from tests.support.backfills import install_released_function, run_backfill
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import exhaust
 
@@ -166,6 +166,7 @@ async def test_upgrade_discards_the_failed_tests(harness):
     await harness.sql("alter table deliveries enable trigger a_dead_letter_is_noted")
     assert await missing(harness, endpoint) == (2, 0)
 
+    await install_released_function(harness, "discard_failed_test")
     await run_backfill(harness, "discard_endpoint_tests")
 
     assert [letter["type"] for letter in await harness.pages(LETTERS)] == ["invoice.paid"]

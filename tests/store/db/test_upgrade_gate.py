@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 import asyncpg
 import pytest
 
-from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.auth.tenants import TenantConfig
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import Database
 from relay.store.db.errors import OlderProcessRunning
@@ -184,23 +184,6 @@ async def test_gates_name_known_releases_and_are_off_by_default(harness):
     await harness.add_endpoints(1)
     await TenantStore(harness.database).create("acct_plain", TenantConfig("Plain"))
     assert await harness.value(FENCE) == PREVIOUS.schema
-
-
-async def test_script_for_customers_chats_fences_out_the_previous_release(harness, database_dsn):
-    config = TenantConfig("Acme", TenantKind.ORGANIZATION, chat_transformation="function handler() {}")
-    async with older_session(database_dsn) as older:
-        await older.fetchval(READ)
-        with pytest.raises(OlderProcessRunning):
-            await TenantStore(harness.database).create("acct_acme", config)
-    await eventually(
-        lambda: harness.value("select oldest_running_schema() is distinct from $1", PREVIOUS.schema),
-        60.0,
-        "it has left",
-    )
-    await TenantStore(harness.database).create("acct_acme", config)
-    async with older_session(database_dsn) as older:
-        with pytest.raises(Fenced):
-            await older.fetchval(READ)
 
 
 def test_every_function_for_the_previous_release_has_an_end():

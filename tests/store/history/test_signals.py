@@ -207,7 +207,9 @@ _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') 
         pytest.param([_BEGAN, _RECEIVED], True, id="awaits its ack"),
         pytest.param([_RECEIVED, _LONG_AGO], False, id="past the deadline of its ack"),
         pytest.param(["update endpoints set status = 'paused' where id = $1"], False, id="paused"),
-        pytest.param(["update endpoints set status = 'disabled' where id = $1"], False, id="disabled"),
+        pytest.param(
+            ["update endpoints set status = 'disabled', status_cause = 'gone' where id = $1"], False, id="disabled"
+        ),
         pytest.param(["update endpoints set removed_at = now() where id = $1"], False, id="removed"),
         pytest.param([_DEAD], False, id="dead"),
     ],

@@ -31,7 +31,7 @@ async def append(harness, new_event, *, allowance=FULL_ALLOWANCE, quorum=False):
     "change",
     [
         "update endpoints set status = 'paused' where id = $1",
-        "update endpoints set status = 'disabled' where id = $1",
+        "update endpoints set status = 'disabled', status_cause = 'gone' where id = $1",
         "update endpoints set transport = 'pull' where id = $1",
         "update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour' where endpoint_id = $1",
         "update endpoints set ordering = 'endpoint' where id = $1",

@@ -39,7 +39,8 @@ begin
     where endpoint_id = dead;
     update endpoint_state set held_reason = 'later_held', held_until = now() + interval '1 hour'
     where endpoint_id = (select id from endpoints where name = 'held');
-    update endpoints set status = 'disabled', status_reason = 'later_disabled' where name = 'disabled';
+    update endpoints set status = 'disabled', status_cause = 'gone', status_reason = 'later_disabled'
+    where name = 'disabled';
     update rejections set cause = 'later_cause';
     update sources set last_rejection = last_rejection || '{"cause": "later_cause"}';
     insert into audit (id, tenant, actor, actor_tenant, action)

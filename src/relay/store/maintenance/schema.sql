@@ -5,8 +5,6 @@ create table old_days (
     day date primary key,
     kept bigint not null,  -- The events that the latest pass had to keep.
     look_again_at timestamptz not null,  -- When retention next checks the day.
-    pruned_at timestamptz,  -- Only 0.12.0 writes it. Remove in 0.14.0, with `swept_at`.
-    swept_at timestamptz,
     phase text,  -- The phase of the pass in progress.
     reached uuid not null default '00000000-0000-0000-0000-000000000000',  -- The last receipt that the phase handled.
     gone bigint not null default 0,  -- The events that the latest pass deleted.

@@ -4,14 +4,11 @@
 create table email_recipients (
     tenant text not null,
     address text not null,  -- An email address, or the ID of an endpoint that subscribes to notices.
-    -- Only 0.12.0 writes this and `reported_dead_letters`. Remove in 0.14.0.
-    reported jsonb not null default '{}',
     lease_token uuid not null,
     due_at timestamptz not null,  -- No notice is sent before then, because of a lease, a failure or the rate limit.
     refilled_at timestamptz not null default now(),  -- When the rate limit allows a full burst again.
     failures integer not null default 0,  -- The consecutive notices that could not be sent.
     last_error text,
-    reported_dead_letters jsonb not null default '{}',
     -- A failure of many customers' endpoints, whose end has yet to be reported to their organization.
     widespread_since timestamptz,
     widespread_until timestamptz,

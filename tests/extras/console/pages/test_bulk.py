@@ -104,7 +104,7 @@ async def test_confirmation_shows_count_and_consumer(harness: ConsoleHarness, br
 async def test_confirmation_flags_inactive_endpoints(harness: ConsoleHarness, browser: Browser, state: str) -> None:
     await create_dead_letters(harness, 1, "ledger", "mailer")
     await harness.relay.sql(
-        "update endpoints set status = $1::text::endpoint_status, status_reason = 'it said 410' where name = 'ledger'",
+        "update endpoints set status = $1::text::endpoint_status, status_cause = 'manual' where name = 'ledger'",
         state,
     )
     page = await get_page(browser)

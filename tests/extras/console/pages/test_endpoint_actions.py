@@ -127,7 +127,7 @@ async def test_pausing_disabled_endpoint_reports_it_is_still_disabled(
     harness: ConsoleHarness, browser: Browser
 ) -> None:
     endpoint = await harness.relay.create(name="ledger")
-    await harness.relay.sql("update endpoints set status = 'disabled', status_reason = 'gone'")
+    await harness.relay.sql("update endpoints set status = 'disabled', status_cause = 'gone', status_reason = 'gone'")
     assert "disabled" in (await browser.get(action_path(endpoint, "pause"))).text
     page = await submit_action(browser, endpoint, "pause")
     assert page.location.endswith("said=endpoint_still_disabled")

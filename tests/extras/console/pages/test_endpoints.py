@@ -230,7 +230,9 @@ async def test_untrusted_text_is_escaped(harness: ConsoleHarness, browser: Brows
     """Covers the endpoint list, the detail page and its table of failures."""
     endpoint = await harness.relay.create(name=HOSTILE, headers={"X-A": "<img src=x onerror=alert(2)>"})
     await fail(harness, HOSTILE)
-    await harness.relay.sql("update endpoints set status = 'disabled', status_reason = $1", f"410 {HOSTILE}")
+    await harness.relay.sql(
+        "update endpoints set status = 'disabled', status_cause = 'gone', status_reason = $1", f"410 {HOSTILE}"
+    )
     for page in (await browser.get(PATH), await detail(browser, endpoint)):
         assert HOSTILE in unescape(page.markup)
         assert HOSTILE not in page.markup
