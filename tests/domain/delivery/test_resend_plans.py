@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 
-from relay.domain.delivery.left_behind import History, TurnedOff, is_repair, start_after_change, start_after_recovery
+from relay.domain.delivery.left_behind import History, is_repair, start_after_change
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.ids import EPOCH
 
@@ -20,9 +20,8 @@ def test_a_change_of_channels_is_no_repair():
     assert not is_repair(config, replace(config, channels=("v2",)))
 
 
-def history(turned_off=(), **minutes):
-    periods = [TurnedOff(at(since), at(until)) for since, until in turned_off]
-    return History(at(0), turned_off=periods, **{name: at(minute) for name, minute in minutes.items()})
+def history(**minutes):
+    return History(at(0), **{name: at(minute) for name, minute in minutes.items()})
 
 
 RESUMED = {"stopped_at": 20, "resumed_at": 30, "changed_at": 30}
@@ -38,16 +37,7 @@ RESUMED = {"stopped_at": 20, "resumed_at": 30, "changed_at": 30}
         pytest.param({"subscribed_at": 9, "changed_at": 9, "dismissed_until": 5}, 5, id="dismissed"),
         pytest.param(RESUMED | {"subscribed_at": 9}, None, id="subscription before a stop"),
         pytest.param(RESUMED | {"subscribed_at": 25}, 0, id="subscription during a stop"),
-        pytest.param(RESUMED | {"turned_off": [(5, 8), (20, 30)]}, 19, id="turned off"),
-        pytest.param(RESUMED | {"turned_off": [(20, 30)], "channels_changed_at": 25}, 20, id="channels while off"),
-        pytest.param(RESUMED | {"turned_off": [(20, 30)], "channels_changed_at": 19.5}, 19.5, id="channels before"),
     ],
 )
 def test_start_after_a_change(facts, start):
     assert start_after_change(history(**facts)) == at(start)
-
-
-@pytest.mark.parametrize(("channels_changed_at", "start"), [(None, 4), (10, 19), (40, None)])
-def test_recovery_offers_every_period_on_the_current_channels(channels_changed_at, start):
-    facts = history([(5, 8), (20, 30)], channels_changed_at=channels_changed_at)
-    assert start_after_recovery(facts) == at(start)

@@ -100,8 +100,8 @@ async def test_resume_and_recovery_offer_what_passed_while_the_endpoint_was_turn
     resumed = await ada.open("GET", f"{BASE}/endpoints/{endpoint['id']}?notice=resumed")
     result = await ada.open("GET", f"{BASE}/recoveries/{recovery['id']}")
 
-    fields = result.form("missing_since")
-    assert resumed.form("missing_since")["missing_since"] == fields["missing_since"]
+    fields = result.form("turned_off_since")
+    assert resumed.form("turned_off_since")["turned_off_since"] == fields["turned_off_since"]
     await ada.open("POST", f"{BASE}/endpoints/{endpoint['id']}/recover", **fields)
     while await step(harness):
         pass

@@ -513,7 +513,9 @@ repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at s
 unrouted_at updated_at verified_at void_at withdrawn_at accepting_at gap_since gap_until
 oldest_event_at oldest_skipped_at
 """
-CHOSEN_OR_PROMISED = "deadline deliver_at expires_at missing_since previous_secret_expires_at since until"
+CHOSEN_OR_PROMISED = (
+    "deadline deliver_at expires_at missing_since previous_secret_expires_at since turned_off_since until"
+)
 
 
 async def test_every_stored_time_is_shifted_or_kept_for_a_reason(sim):

@@ -9,6 +9,7 @@ from relay.store.upgrade.skips import SkipConversionSteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import disable
 from tests.services.resending import recoveries, replays
+from tests.support.backfills import run_backfill
 
 OLD_FORM = """
 with skipped as (
@@ -56,6 +57,23 @@ async def test_each_event_gets_one_dead_letter_that_is_as_old_as_the_event(harne
     assert await harness.count("deliveries d join journal j using (receipt_id) where d.dead_at = j.committed_at") == 4
     assert await harness.count("receipts where outcome is null and expected = 1") == 5
     assert await harness.count("skip_conversions") == 0
+
+
+@pytest.mark.parametrize("is_undone_by_older_code", [False, True])
+async def test_canceled_event_is_converted_after_its_undo(harness, is_undone_by_older_code):
+    path, events = await skip_in_old_form(harness, 2)
+    selection = {"receipt_ids": [events[0]["receipt_id"]]}
+    await harness.send("POST", "/v1/receipts/cancel", selection)
+    await convert(harness)
+    assert await skipped(harness, path) == 1
+
+    await harness.send("POST", "/v1/receipts/uncancel", selection)
+    if is_undone_by_older_code:
+        await harness.sql("delete from skip_conversions")
+        await run_backfill(harness, "repeat_skip_conversions")
+    await convert(harness)
+
+    assert await skipped(harness, path) == 2
 
 
 async def test_dry_run_of_a_recovery_waits_for_the_conversion(harness):

@@ -135,7 +135,7 @@ async def test_failed_and_unsubscribed_events_keep_their_order(harness, operator
         (["""update --filter '{"type": "x"}'""", "update --filter {}"], "a1"),
         (["update --type b", f"update --url {NEW_URL}"], ""),
         (["update --type b", "pause", "resume"], ""),
-        (["disable", "resume", "pause", "resume"], ""),
+        (["disable", "resume", "pause", "resume"], "a1"),
     ],
 )
 async def test_offer_counts_what_its_command_sends(harness, operator, steps, offered):

@@ -1,4 +1,4 @@
-"""The real 0.12.0 skips events, and runs beside this version and after it. None is lost, or sent once dismissed."""
+"""The real 0.12.0 skips events, and is upgraded directly or through 0.13.0. None is lost, or sent once dismissed."""
 
 import json
 import re
@@ -6,11 +6,22 @@ import re
 import pytest
 
 from tests.support.installation import api, eventually
+from tests.support.releases import RELEASES, ReleasedCode
 from tests.system.deployment import upgrading
-from tests.system.deployment.upgrading import TIMEOUT_SECONDS, from_release, retry_503, run_migrate
+from tests.system.deployment.upgrading import (
+    TIMEOUT_SECONDS,
+    from_release,
+    retry_503,
+    run_migrate,
+    stop_services,
+)
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
 old, installation = upgrading.old, upgrading.installation
+
+FIRST_TO_CONVERT = next(release for release in RELEASES if release.version == "0.13.0")
+POSTPONE_HALF = "update skip_conversions set next_step_at = 'infinity' where id % 2 = 0"
+IS_CONVERTED = "select not exists (select from skip_conversions where next_step_at < 'infinity')"
 
 
 class Endpoints:
@@ -37,8 +48,11 @@ class Endpoints:
             "/v1/endpoints/" + self.call("POST", "/v1/endpoints", fields | {"when_disabled": "skip"})["id"]
         )
 
-    def post(self, name, label, action="created"):
-        self.call("POST", "/v1/events", {"type": f"{name}.{action}", "label": label})
+    def post(self, name, label, action="created", channel=None):
+        event = {"type": f"{name}.{action}", "label": label}
+        headers = {"Relay-Channels": channel} if channel else {}
+        with api(self.gateway) as client:
+            return retry_503(lambda: client.post("/v1/events", json=event, headers=headers)).json()["receipt_id"]
 
     async def add_disabled(self, name, **fields):
         """Add an endpoint that Relay disables, discard the event that caused it, and repair the URL."""
@@ -70,16 +84,51 @@ class Endpoints:
         return [json.loads(each.body)["label"] for each in self._receiver.received() if each.query == name]
 
 
+@pytest.fixture(params=["directly", "unconverted", "half converted", "converted"])
+def upgrade(request, installation, tmp_path):
+    """Return a function that upgrades, possibly by way of 0.13.0, and returns this version's gateway."""
+
+    async def pass_through(release):
+        with release.running_in(installation):
+            run_migrate(installation)
+            if request.param == "unconverted":
+                return
+            if request.param == "half converted":
+                await installation.fetch(POSTPONE_HALF)
+            dispatcher = installation.dispatcher()
+        await eventually(lambda: installation.value(IS_CONVERTED), TIMEOUT_SECONDS, "0.13.0 has converted")
+        assert dispatcher.stop() == 0
+        await installation.fetch("update skip_conversions set next_step_at = now()")
+
+    async def run():
+        await stop_services(installation)
+        if request.param != "directly":
+            await pass_through(ReleasedCode(FIRST_TO_CONVERT, tmp_path / "converting"))
+        run_migrate(installation)
+        gateway = installation.gateway()
+        assert installation.dispatcher().started
+        return gateway
+
+    return run
+
+
 @from_release("0.12.0")
-async def test_upgrade_converts_only_what_relays_own_disabling_skipped(installation, receiver):
-    old_gateway, old_dispatcher = installation.services
+async def test_upgrade_hides_no_skipped_event(installation, receiver, upgrade):
     endpoints = Endpoints(installation, receiver)
     await endpoints.add_disabled("ordered", ordering="endpoint")
-    for name in ("dismissed", "confirmed", "resumed", "edited"):
+    for name in ("dismissed", "confirmed", "resumed", "edited", "canceled"):
         await endpoints.add_disabled(name)
-    endpoints.add("manual")
-    endpoints.repair("manual")
-    endpoints.act("manual", "disable")
+    canceled = {"receipt_ids": [endpoints.post("canceled", "undone")]}
+    endpoints.call("POST", "/v1/receipts/cancel", canceled)
+    for name, channels in {"manual": [], "widened": ["eu"], "dropped": []}.items():
+        endpoints.add(name, channels=channels)
+        endpoints.repair(name)
+        endpoints.act(name, "disable")
+    endpoints.post("dropped", "dismissed")
+    endpoints.act("dropped", "dismiss")
+    endpoints.post("dropped", "kept")
+    for channel in ("eu", "us"):
+        endpoints.post("widened", channel, channel=channel)
     endpoints.edit("edited", event_types=["edited.created"])
     endpoints.post("edited", "unsubscribed then", action="deleted")
     for name in ("ordered", "dismissed", "confirmed", "resumed", "edited", "manual"):
@@ -89,110 +138,35 @@ async def test_upgrade_converts_only_what_relays_own_disabling_skipped(installat
     endpoints.edit("edited", event_types=["edited.*"])
     for name in ("ordered", "dismissed", "confirmed", "resumed", "edited", "manual"):
         endpoints.post(name, "second")
-    for name in ("confirmed", "resumed", "manual"):
+    for name in ("confirmed", "resumed", "manual", "widened", "dropped"):
         endpoints.act(name, "resume")
+    endpoints.edit("widened", channels=["eu", "us"])
 
-    run_migrate(installation)
-    endpoints.post("ordered", "old gateway")
-    endpoints.gateway = installation.gateway()
-    assert installation.dispatcher().started
-    endpoints.post("ordered", "new gateway")
+    endpoints.gateway = await upgrade()
+    endpoints.post("ordered", "upgraded")
 
-    expected = {"ordered": 4, "dismissed": 1, "confirmed": 1, "resumed": 2, "edited": 2, "manual": 0}
+    expected = {"ordered": 3, "dismissed": 1, "confirmed": 1, "resumed": 2, "edited": 2, "manual": 0}
     await endpoints.until(lambda: {name: endpoints.missing(name) for name in expected} == expected, "all are counted")
-    assert old_gateway.stop() == old_dispatcher.stop() == 0
     assert await installation.value("select count(*) from dead_letters_noted where reason = 'endpoint_disabled'") == 0
-    assert await endpoints.recover("ordered") == ["first", "second", "old gateway", "new gateway"]
+    assert await endpoints.recover("ordered") == ["first", "second", "upgraded"]
     assert await endpoints.recover("dismissed", since="2020-01-01") == ["second"]
     assert await endpoints.recover("confirmed") == ["first"]
     assert sorted(await endpoints.recover("resumed")) == ["first", "second"]
     assert sorted(await endpoints.recover("edited")) == ["first", "second"]
     assert await endpoints.recover("manual") == []
-    by_period = await endpoints.recover("manual", since="2020-01-01", missing_since="2020-01-01")
-    assert sorted(by_period) == ["first", "second"]
+    endpoints.call("POST", "/v1/receipts/uncancel", canceled)
+    assert await endpoints.recover("canceled") == ["undone"]
+
+    offers = offered_by_doctor(installation)
+    arrived = {name: sorted(await endpoints.recover(name, turned_off_since=since)) for name, since in offers.items()}
+    both = ["first", "second"]
+    assert arrived == {"manual": both, "confirmed": both, "widened": ["eu"], "dropped": ["kept"]}
+    assert offered_by_doctor(installation) == {}
     assert installation.run("admin", "verify").returncode == 0
-    assert "loop_crashed" not in old_dispatcher.log.read_text()
 
 
-@from_release("0.12.0")
-@pytest.mark.parametrize("is_converted", [False, True])
-async def test_previous_release_sends_the_missing_events_after_a_rollback(old, installation, receiver, is_converted):
-    old_gateway, old_dispatcher = installation.services
-    endpoints = Endpoints(installation, receiver)
-    for name in ("kept", "dismissed"):
-        await endpoints.add_disabled(name)
-        endpoints.post(name, "dismissed before")
-        endpoints.act(name, "dismiss")
-        endpoints.post(name, "before")
-
-    run_migrate(installation)
-    new_services = [installation.gateway()]
-    if is_converted:
-        new_services.append(installation.dispatcher())
-        is_done = "select not exists (select from skip_conversions)"
-        await eventually(lambda: installation.value(is_done), TIMEOUT_SECONDS, "the conversion has finished")
-    endpoints.gateway = new_services[0]
-    for name in ("kept", "dismissed"):
-        endpoints.post(name, "upgraded")
-    endpoints.act("dismissed", "dismiss")
-
-    for service in (*new_services, old_gateway, old_dispatcher):
-        assert service.stop() == 0
-    with old.running_in(installation):
-        endpoints.gateway, _ = installation.gateway(), installation.dispatcher()
-    for name in ("kept", "dismissed"):
-        endpoints.post(name, "rolled back")
-
-    await endpoints.until(lambda: (endpoints.missing("kept"), endpoints.missing("dismissed")) == (3, 1), "counted")
-    assert sorted(await endpoints.recover("kept")) == ["before", "rolled back", "upgraded"]
-    assert await endpoints.recover("dismissed", since="2020-01-01") == ["rolled back"]
-
-
-@from_release("0.12.0")
-async def test_dismissal_by_the_previous_release_holds_after_the_next_upgrade(old, installation, receiver):
-    old_services = list(installation.services)
-    endpoints = Endpoints(installation, receiver)
-    for name in ("earlier", "manual", "by_period"):
-        endpoints.add(name)
-        endpoints.repair(name)
-    endpoints.act("earlier", "disable")
-    endpoints.post("earlier", "dismissed")
-    endpoints.act("earlier", "dismiss")
-    endpoints.post("earlier", "kept")
-
-    run_migrate(installation)
-    for service in old_services:
-        assert service.stop() == 0
-    new_services = installation.gateway(), installation.dispatcher()
-    endpoints.gateway = new_services[0]
-    endpoints.add("gone")
-    endpoints.post("gone", "failed")
-    is_disabled = "select exists (select from endpoints where name = 'gone' and status = 'disabled')"
-    await eventually(lambda: installation.value(is_disabled), TIMEOUT_SECONDS, "gone is disabled")
-    endpoints.repair("gone")
-    endpoints.post("gone", "dismissed")
-
-    for service in new_services:
-        assert service.stop() == 0
-    with old.running_in(installation):
-        old_services = installation.gateway(), installation.dispatcher()
-    endpoints.gateway = old_services[0]
-    endpoints.act("manual", "disable")
-    for name in ("gone", "manual"):
-        endpoints.post(name, "dismissed")
-        endpoints.act(name, "dismiss")
-        endpoints.post(name, "kept")
-    endpoints.act("by_period", "disable")
-    endpoints.post("by_period", "passed")
-    endpoints.act("by_period", "resume")
-    assert await endpoints.recover("by_period", missing_since="2020-01-01") == ["passed"]
-
-    for service in old_services:
-        assert service.stop() == 0
-    endpoints.gateway, _ = installation.gateway(), installation.dispatcher()
-    assert sorted(await endpoints.recover("gone")) == ["failed", "kept"]
-    for name in ("earlier", "manual"):
-        (offer,) = endpoints.act(name, "resume")["warnings"]
-        since = re.search(r"--missing-since ([^ `]+)", str(offer))[1]
-        assert await endpoints.recover(name, missing_since=since) == ["kept"]
-    assert installation.run("admin", "verify").returncode == 0
+def offered_by_doctor(installation):
+    """Return the start of each offer, by the endpoint's name."""
+    checks = json.loads(installation.run("doctor", "--json").stdout)["checks"]
+    texts = [check["text"] for check in checks if check["check"] == "passed events"]
+    return dict(re.search(r"(\w+): .*--turned-off-since ([^ `]+)", text).groups() for text in texts)

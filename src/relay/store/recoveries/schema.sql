@@ -22,7 +22,8 @@ create table recoveries (
     is_restricted boolean not null default false,  -- Whether it uses its customer's quotas. See auth/quotas.py.
     missing_since timestamptz,  -- From then on, it also sends the matching events that have no delivery.
     kind text not null default 'period',  -- See relay.domain.delivery.recovery.RecoveryKind.
-    oldest_event_at timestamptz  -- The arrival of the oldest event that it has queued.
+    oldest_event_at timestamptz,  -- The arrival of the oldest event that it has queued.
+    turned_off_since timestamptz  -- From then on, it also sends the events that passed while its endpoint was turned off.
 );
 create index recoveries_of_tenant on recoveries (tenant, created_at);
 create index recoveries_running on recoveries (next_step_at) where status = 'running';

@@ -62,5 +62,6 @@ begin
             unrouted_at = case when event.was_unrouted then time_in_id(r.id) end
         where r.id = event.id and (dead_letters > 0 or event.was_unrouted);
     end loop;
+    perform reopen_skips(p_receipts);
     return stopped;
 end $$;
