@@ -25,7 +25,14 @@ from tests.support.run import Run
 
 # Make a failed assertion in these packages' helper modules show its values, as one in a test file does.
 pytest.register_assert_rewrite(
-    "tests.cli", "tests.dispatcher", "tests.extras", "tests.services", "tests.store", "tests.system", "tests.web"
+    "tests.cli",
+    "tests.dispatcher",
+    "tests.extras",
+    "tests.services",
+    "tests.store",
+    "tests.system",
+    "tests.transports",
+    "tests.web",
 )
 
 pytest_plugins = [

@@ -13,19 +13,11 @@ from relay.broker.interface import MAX_WAIT_SECONDS, BrokerBacklog
 from relay.broker.redis_streams import GROUP, MAX_RECREATIONS
 from relay.domain.telemetry.events import BrokerEmptied, TelemetryEvent
 from tests.broker.backends import RedisBackend, deliveries, ids, unavailable_because
+from tests.broker.blocking import until_blocked
 from tests.support.installation import eventually
 from tests.support.servers.stream_server import KINDS, StreamServer
 
 STREAM = "relay.deliveries"
-
-
-async def until_blocked(server: StreamServer, count: int = 1) -> None:
-    """Wait until `count` reads are blocked on the server."""
-
-    async def are_blocked() -> bool:
-        return bool(server.client.info("clients")["blocked_clients"] == count)
-
-    await eventually(are_blocked, 30, f"{count} reads are blocked")
 
 
 def swap(client: Any) -> None:

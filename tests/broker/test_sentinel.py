@@ -12,7 +12,7 @@ import pytest
 from relay.broker import BrokerUnavailable, RedisStreams
 from relay.broker.interface import MAX_WAIT_SECONDS
 from tests.broker.backends import deliveries, ids, unavailable_because
-from tests.broker.test_data_loss import until_blocked
+from tests.broker.blocking import until_blocked
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.servers.stream_server import StreamServer
 

@@ -10,7 +10,7 @@ import pytest
 from relay.broker import Broker, BrokerUnavailable, RedisStreams
 from relay.broker.client import MAX_CONNECTIONS
 from tests.broker.backends import RedisBackend, deliveries, ids, unavailable_because
-from tests.broker.test_data_loss import until_blocked
+from tests.broker.blocking import until_blocked
 from tests.support.servers.faulty_proxy import FaultyProxy
 from tests.support.servers.stream_server import StreamServer
 

@@ -3,45 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-import hashlib
-import os
 from uuid import UUID
 
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.events import AttemptsRecorded
-from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult, RedriveStore, RedriveTransaction
-from relay.store.queue.wakeups import WakeupSender
-from relay.store.request_keys.atomic import RequestKey
-from relay.store.request_keys.outcomes import StoredResponse
-from tests.support.dispatching import TENANT, DispatchHarness
+from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult
+from tests.dispatcher.redriving import attempt_count, request_redrive, until_attempts
+from tests.support.dispatching import DispatchHarness
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 
 SERVER_ERROR = b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n"
 SINGLE_ATTEMPT = {"max_attempts": 1}
-
-
-async def request_redrive(harness: DispatchHarness, delivery: UUID, key: str | None = None) -> RedriveResult:
-    """Re-drive a delivery, optionally with an idempotency key."""
-
-    async def work(redrive: RedriveTransaction) -> StoredResponse:
-        await redrive.delivery(delivery)
-        return StoredResponse(202, b"{}")
-
-    redrives = RedriveStore(harness.database, entropy=os.urandom, key_retention_seconds=86_400.0)
-    request_key = RequestKey(key, hashlib.sha256(delivery.bytes).digest()) if key else None
-    performed = await redrives.perform(TENANT, request_key, work)
-    await WakeupSender(harness.database).send()
-    return performed
-
-
-def attempt_count(harness: DispatchHarness) -> int:
-    """Return the number of attempts reported so far."""
-    return sum(len(each.attempts) for each in harness.emitted(AttemptsRecorded))
-
-
-async def until_attempts(harness: DispatchHarness, times: int) -> None:
-    await harness.until(lambda: attempt_count(harness) >= times)
 
 
 async def until_status(harness: DispatchHarness, receipt: UUID, status: DeliveryStatus) -> None:

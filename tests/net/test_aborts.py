@@ -10,7 +10,7 @@ from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.net.multi import MultiHandle
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, request, sending
-from tests.net.test_resource_limits import limit_descriptors
+from tests.net.descriptors import limit_descriptors
 from tests.support.servers.scripted_dns import Records, ScriptedDns
 from tests.support.servers.scripted_server import Peer, ScriptedServer, never_accepting
 

@@ -3,7 +3,6 @@
 import asyncio
 import json
 import logging
-import os
 import resource
 import select
 import socket
@@ -13,7 +12,7 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import replace
 from itertools import product
 from pathlib import Path
@@ -26,7 +25,6 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, SendLimits
 from relay.net.multi import ACTIONS
 from tests.net.conftest import (
-    DESCRIPTORS,
     LONG_TIMEOUTS,
     ONE_ADDRESS,
     PERMISSIVE_POLICY,
@@ -34,36 +32,14 @@ from tests.net.conftest import (
     request,
     sending,
 )
+from tests.net.descriptors import limit_descriptors
 from tests.support.certificates import issue
 from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
 from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
 
-STANDARD_STREAMS = 3
-
 
 def on_loopback(_name, _query_count):
     return Records(["127.0.0.1"], ttl=60)
-
-
-@contextmanager
-def limit_descriptors(free: int) -> Iterator[None]:
-    """Let this process open only `free` more descriptors. With 0, closed descriptors cannot be reused either."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    last = max(int(each.name) for each in DESCRIPTORS.iterdir())
-    resource.setrlimit(resource.RLIMIT_NOFILE, (last + 1 + free if free else STANDARD_STREAMS, hard))
-    taken: list[int] = []
-    try:
-        with suppress(OSError):
-            while True:
-                taken.append(os.dup(0))
-        for fd in taken[len(taken) - free :]:
-            os.close(fd)
-        del taken[len(taken) - free :]
-        yield
-    finally:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
-        for fd in taken:
-            os.close(fd)
 
 
 async def test_failed_sends_free_their_slots() -> None:

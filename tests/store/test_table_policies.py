@@ -14,8 +14,8 @@ from relay.store.encryption.keys import register_keys
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.retention import Retention
 from relay.store.sources.rejections import RejectionStore
-from tests.store.encryption.test_reencryption import OLD_VAULT, reencrypt
-from tests.store.erasure.test_payloads import ADA, about
+from tests.store.encryption.vaults import OLD_VAULT, reencrypt
+from tests.store.erasure.subjects import ADA, about
 from tests.store.harness import TENANT, Harness, attempt, idempotency_key, new_id
 from tests.store.maintenance.retention import run_retention
 from tests.store.search.support import build_index

@@ -4,17 +4,9 @@ import asyncio
 
 import pytest
 
-from relay.store.db.errors import StoreUnavailable
 from relay.web.downloads import INCOMPLETE, Download, DownloadResponse
+from tests.web.downloads import failing_download
 from tests.web.server.serving import GET, TIMEOUT_SECONDS, host_and_port, served
-
-
-async def failing_download(scope, receive, send):
-    async def chunks():
-        yield b"row\n"
-        raise StoreUnavailable("the database went away")
-
-    await DownloadResponse(Download("a.csv", "text/csv", b"head\n", chunks()))(scope, receive, send)
 
 
 async def test_failure_ends_with_an_error_instead_of_the_last_chunk(caplog):

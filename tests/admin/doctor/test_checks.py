@@ -44,9 +44,10 @@ from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
 from relay.store.maintenance.service_settings import save_service_settings
 from relay.transports.registry import transport_for_url
+from tests.admin.doctor.running import own_ports, run_doctor
 from tests.cli.scripted_api import scripted
 from tests.services.signals.doctor import local_doctor
-from tests.store.db.test_errors import guest_dsn
+from tests.store.db.sessions import guest_dsn
 from tests.store.harness import Harness
 from tests.support import certificates
 from tests.support.database import Server
@@ -80,24 +81,6 @@ def _resolve_on_loopback(name_server, monkeypatch):
         return replace(limits, resolver=resolver)
 
     monkeypatch.setattr(receivers, "send_limits", scripted_limits)
-
-
-def own_ports() -> dict[str, str]:
-    """Return settings that keep the doctor away from the default ports."""
-    return {name: f"{LOOPBACK}:{free_port()}" for name in ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")}
-
-
-async def run_doctor(dsn: str, **settings: str) -> dict[str, Finding]:
-    """Run the doctor against this database and return the last finding of each check."""
-    environment = {
-        "DATABASE_URL": dsn,
-        "RELAY_SECRET_KEYS": new_key().expose(),
-        "RELAY_URL": f"http://{LOOPBACK}:{free_port()}",
-        **own_ports(),
-        **settings,
-    }
-    found = await run_checks(read(environment), endpoint=None, is_local=True, verify=NO_CA_CONTEXT)
-    return {each.check: each for each in found}
 
 
 def level_and_text(finding: Finding) -> tuple[Level, str]:

@@ -3,7 +3,7 @@
 import asyncpg
 
 from relay.admin.doctor import Level
-from tests.admin.doctor.test_checks import run_doctor
+from tests.admin.doctor.running import run_doctor
 from tests.support.database import TEMPLATE
 
 

@@ -13,7 +13,7 @@ from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
 from relay.settings import read
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrations
-from tests.admin.doctor.test_checks import run_doctor
+from tests.admin.doctor.running import run_doctor
 from tests.store.harness import Harness
 from tests.support.messages import numbers
 

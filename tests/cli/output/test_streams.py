@@ -11,10 +11,8 @@ import pytest
 
 from relay.cli.output.escaping import printable
 from tests.cli.conftest import Shell, only_line
+from tests.cli.output.samples import ASCII, UNUSUAL_TEXT
 from tests.support.installation import RELAY, START_SECONDS
-
-ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0", "PYTHONIOENCODING": "ascii"}
-UNUSUAL_TEXT = "caf\u00e9 \u202f\U0001f600 \u202egnp.exe \x1b[31mred\x07 \ud800"
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ import pytest
 from relay.services.dead_letters.models import DeadLettersCounted
 from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
-from tests.cli.output.test_streams import ASCII, UNUSUAL_TEXT
+from tests.cli.output.samples import ASCII, UNUSUAL_TEXT
 from tests.cli.scripted_api import Call, ScriptedApi, ScriptedResponse, scripted
 from tests.support.installation import RELAY, START_SECONDS
 

@@ -7,13 +7,13 @@ from functools import partial
 
 import pytest
 
-from relay.cli.groups import Group
 from relay.cli.input.tenant import accepts_tenant
 from relay.cli.main import relay as root
 from relay.cli.output.streams import Streams
 from relay.wording.commands import commands_in_tenant, in_tenant
 from tests.cli.commands.resources.organization import URL, acme, operator  # noqa: F401 - fixtures
 from tests.cli.conftest import run_on_terminal
+from tests.cli.output.samples import all_commands
 
 # ruff: noqa: F811 - the fixtures are arguments
 
@@ -86,15 +86,6 @@ def test_option_is_placed_and_quoted(message, tenant, expected):
 )
 def test_quotations_and_commands_with_their_own_scope_are_unchanged(message):
     assert commands_in_tenant(message, "c", ["a `relay typed`"], ACCEPTS_TENANT) == message
-
-
-def all_commands(group, path):
-    for name in group.current_names:
-        command = group.current_command(name)
-        if isinstance(command, Group):
-            yield from all_commands(command, f"{path} {name}")
-        else:
-            yield f"{path} {name}", command
 
 
 def test_exactly_the_commands_that_accept_a_tenant_get_one():

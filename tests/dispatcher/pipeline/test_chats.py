@@ -22,7 +22,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.store.history.statuses import EventStatuses
 from relay.transports.interface import Platforms
-from tests.dispatcher.test_redrive import request_redrive, until_attempts
+from tests.dispatcher.redriving import request_redrive, until_attempts
 from tests.support.chats import (
     BOT,
     DISCORD,

@@ -7,7 +7,7 @@ import pytest
 from relay.dispatcher.pipeline import endpoint_queues
 from relay.dispatcher.pipeline.endpoint_queues import BACKLOG_SECONDS, INITIAL_WINDOW, SLOW_SECONDS, TROUBLE_SECONDS
 from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
-from tests.dispatcher.pipeline.test_slow_tenants import QUIET, Scheduler
+from tests.dispatcher.pipeline.scheduling import QUIET, Scheduler
 
 CRM = UUID(int=1)
 

@@ -8,19 +8,11 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.delivery.backoff import PATIENT
-from relay.transports.chat.driver import CHAT_DEFAULTS
+from tests.dispatcher.pipeline.scheduling import add_discord_chat
 from tests.support.chats import HOOK, attempts, chat_messages, closed, configure_chat, platforms
 from tests.support.dispatching import TUNING
 
-CHAT_LIMITS = {name: CHAT_DEFAULTS[name] for name in ("max_in_flight", "rate_per_second", "burst", "retry")}
 DISPATCHER = replace(TUNING, concurrency=256)
-
-
-async def add_discord_chat(harness, number):
-    """Create a tenant with one chat, and return the tenant and the chat."""
-    tenant = f"acct_{number}"
-    await harness.execute("insert into tenants (id, name, partition) values ($1, $1, 0)", tenant)
-    return tenant, await harness.chat(f"discord://{number}", secret=f"{HOOK}{number}", tenant=tenant, **CHAT_LIMITS)
 
 
 async def add_backlogs(harness, *, chats, events):

@@ -9,7 +9,7 @@ from relay.dispatcher.pipeline import claimer
 from relay.domain.telemetry.events import DeliveriesHandedBack, ProcessDraining
 from relay.store.journal.append import Journal
 from tests.dispatcher.pipeline.running import until_closed
-from tests.dispatcher.pipeline.test_announcements import NO_POLLING
+from tests.dispatcher.pipeline.scheduling import NO_POLLING
 from tests.gateway.ingest.harness import Harness as GatewayHarness
 from tests.store.harness import event
 from tests.support.dispatching import DEADLINE

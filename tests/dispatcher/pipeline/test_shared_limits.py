@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from relay.domain.delivery.outcome import DeferralReason
-from tests.dispatcher.pipeline.test_flow_control import add_discord_chat
+from tests.dispatcher.pipeline.scheduling import add_discord_chat
 from tests.support.chats import BOT, DISCORD, HOOK, TELEGRAM
 from tests.support.deliveries import new_id
 

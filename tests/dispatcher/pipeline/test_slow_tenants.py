@@ -1,47 +1,13 @@
 """Many tenants with slow endpoints leave slots for a quiet one. The scheduler runs on a simulated clock."""
 
-from collections import Counter
 from uuid import UUID
 
 import pytest
 
-from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.dispatcher.pipeline.turns import ClaimTurns
 from relay.domain.delivery.shares import CapacityHolder, EndpointStanding
+from tests.dispatcher.pipeline.scheduling import QUIET, Scheduler
 
-QUIET = UUID(int=0)
 SLOW = {UUID(int=number + 2): f"acct_{number // 2}" for number in range(400)}
-
-
-class Scheduler:
-    """A dispatcher with 512 slots, whose endpoints always have due deliveries once they were added."""
-
-    def __init__(self):
-        self.in_flight = InFlightDeliveries(limit=512)
-        self.queues, self.slots = self.in_flight.queues, self.in_flight.slots
-        self.turns = ClaimTurns(self.in_flight)
-        self.requests, self.sent = [], Counter()
-
-    def add(self, endpoint, now, holder=None):
-        if holder:
-            self.queues.identify({endpoint: holder}, now)
-        self.turns.add(endpoint, self.queues.directory.get(endpoint), now)
-
-    def claim(self, now, visits=512):
-        plan = self.turns.take(visits, 300, now)
-        for endpoint, count in plan.max_deliveries.items():
-            self.slots.add(plan.holders[endpoint], count)
-            self.sent[endpoint] += count
-            self.requests += [(now, plan.holders[endpoint], self.queues.acquire(endpoint, now)) for _ in range(count)]
-        return plan.max_deliveries
-
-    def respond(self, now, is_ready):
-        ready = [each for each in self.requests if is_ready(each[0], each[2].endpoint)]
-        self.requests = [each for each in self.requests if not is_ready(each[0], each[2].endpoint)]
-        for started, holder, queue in ready:
-            self.slots.add(holder, -1)
-            self.queues.release(queue)
-            self.queues.on_response(queue, now, seconds=now - started)
 
 
 @pytest.mark.parametrize("standing", [EndpointStanding.RESPONSIVE, EndpointStanding.UNTESTED])

@@ -5,7 +5,7 @@ import pytest
 from benchmarks.scenarios.limited import needed_burst
 from relay.domain.endpoints.config import Ordering
 from tests.dispatcher.pipeline.running import until_closed
-from tests.dispatcher.pipeline.test_announcements import NO_POLLING, until_listening
+from tests.dispatcher.pipeline.scheduling import NO_POLLING, until_listening
 
 RATE, BURST, BACKLOG = 10, 6, 40
 ENDPOINTS = [

@@ -6,12 +6,9 @@ from uuid import UUID
 from relay.domain.auth.credential_set import CredentialChanges, CredentialSet
 from relay.domain.auth.credentials import AuthFailure, PresentedCredentials, Scope, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import PayloadLimit, VendorCredential, VendorRevision, VendorSource
+from relay.domain.auth.vendor_sources import PayloadLimit
+from tests.domain.auth.samples import REVISION, SOURCE
 
-REVISION = VendorRevision(UUID(int=1), UUID(int=2), {})
-SECRETS = {b"new": Secret("new"), b"old": Secret("old")}
-ROTATED = VendorCredential(hash_secret("new"), b"new"), VendorCredential(hash_secret("old"), b"old", until=10)
-SOURCE = VendorSource("acct_a", "code", "github", REVISION, None, ROTATED, SECRETS.get)
 CREDENTIALS = CredentialSet(0).with_changes(1, CredentialChanges({"acct_a": False}, sources={SOURCE.id: SOURCE}))
 
 

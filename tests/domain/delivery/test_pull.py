@@ -1,25 +1,20 @@
 """Test the leases of pull consumers."""
 
 from dataclasses import replace
-from datetime import UTC, datetime
-from uuid import UUID
 
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.pull import (
-    LeasedDelivery,
     PullLease,
     acked_attempt,
     expired_attempt,
     isolate_after,
     nacked_attempt,
 )
+from tests.domain.delivery.samples import FIRST, LAST
 
-IDS = [UUID(int=number) for number in range(4)]
-FIRST = LeasedDelivery(*IDS, "worker", "acct_default", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, False)
-LAST = replace(FIRST, generation_attempt=DEFAULT.max_attempts)
 SHORT_WINDOW = replace(DEFAULT, window_seconds=5)
 SECOND = replace(FIRST, generation_attempt=2)
 

@@ -9,7 +9,7 @@ from relay.domain.delivery.pull import expired_attempt, nacked_attempt
 from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, vendor_retry_on, with_vendor_policy
 from relay.domain.endpoints.config import RetryOn
 from relay.domain.events.source_test import TEST_MARK
-from tests.domain.delivery.test_pull import LAST
+from tests.domain.delivery.samples import LAST
 
 DAY = 86_400
 INSTALLATION = with_vendor_policy(DEFAULT)

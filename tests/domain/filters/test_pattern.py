@@ -2,14 +2,13 @@
 
 import json
 from dataclasses import replace
-from datetime import UTC, datetime
 from uuid import UUID
 
 import pytest
 
 from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.events.routing import Rule
-from relay.domain.filters.event import MAX_STEPS, FilterInput
+from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import (
     MAX_BYTES,
     MAX_CONDITIONS,
@@ -19,22 +18,7 @@ from relay.domain.filters.pattern import (
     compile_value,
 )
 from relay.domain.filters.payload import parse_lazily
-
-ORDER = {
-    "amount": 150,
-    "paid": True,
-    "note": None,
-    "email": "ada@example.com",
-    "tags": ["urgent", "eu", 1],
-    "grid": [[1, 2], [3]],
-    "customer": {"tier": "gold", "flags": [True]},
-    "lines": [{"sku": "a", "quantity": 1}, {"sku": "b", "quantity": 5}],
-}
-
-
-def event(payload=ORDER, **fields):
-    body = payload if isinstance(payload, bytes) else json.dumps(payload).encode()
-    return FilterInput("evt-1", "order.paid", "shop", datetime(2026, 1, 1, 0, 0, 0, 500_000, UTC), body, **fields)
+from tests.domain.filters.samples import event
 
 
 def nested(depth):

@@ -1,7 +1,7 @@
 """Tests for the rules that find problems and decide which notice is due."""
 
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from itertools import pairwise
 from uuid import UUID
 
@@ -10,10 +10,10 @@ import pytest
 from relay.domain.auth.vendor_sources import Rejected, SignedRejected
 from relay.domain.backups import BackupStatus
 from relay.domain.disk import MIB, DiskSpace, DiskStatus
-from relay.domain.notices.changes import Memory, RateLimit, retry_delay, review
+from relay.domain.notices.changes import Memory, RateLimit, retry_delay
 from relay.domain.notices.handlers import Routing, SeenType
-from relay.domain.notices.installation import check_installation, has_operator_problem, needs_operator
-from relay.domain.notices.problems import Observer, open_problems, remembered_subjects
+from relay.domain.notices.installation import has_operator_problem, needs_operator
+from relay.domain.notices.problems import open_problems, remembered_subjects
 from relay.domain.notices.rejections import ExpiringKey, FailingProducer, KeptSummary, MissedType, ProducerError
 from relay.domain.notices.subjects import (
     Backlog,
@@ -28,52 +28,7 @@ from relay.domain.notices.subjects import (
 from relay.domain.notices.summary import summarize
 from relay.domain.quorum import Redundancy
 from relay.domain.snapshots import OldSnapshot
-
-START = datetime(2026, 1, 1, tzinfo=UTC)
-HOUR, DAY = 60, 24 * 60
-ID = UUID(int=1)
-HEALTHY = WatchedEndpoint(ID, "ledger", is_ok=True)
-
-
-def at(minute):
-    return START + timedelta(minutes=minute)
-
-
-class Listener:
-    """A recipient that is shown states at given minutes."""
-
-    def __init__(self, delay=2, held=-100 * DAY, **options):
-        self.memory, self.delay, self.held_at, self.options = Memory(), timedelta(minutes=delay), at(held), options
-        self.items = []
-
-    def hear(self, minute, *subjects, may_end=True, **fields):
-        """Return the kinds of all notices that are due."""
-        kinds = []
-        while True:
-            observer = Observer(self.memory, self.delay, self.held_at, at(minute), **self.options)
-            endpoints, sources, letters, installations, producers = (
-                tuple(each for each in subjects if isinstance(each, kind))
-                for kind in (WatchedEndpoint, WatchedSource, DeadLetters, Installation, FailingProducer)
-            )
-            findings = [
-                *observer.check_tenant(
-                    WatchedTenant("acct_a", endpoints, sources, *letters, producers=producers, **fields)
-                )
-            ]
-            findings += [finding for each in installations for finding in check_installation(observer, each)]
-            items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
-            if not items:
-                return kinds
-            self.items = items
-            kinds.append(items[0].kind)
-
-
-def failing(since, last=None, **fields):
-    return WatchedEndpoint(ID, "ledger", failing_since=at(since), last_failed_at=at(last or since), **fields)
-
-
-def letters(first, last=None):
-    return DeadLetters(at(first), at(last or first))
+from tests.domain.notices.listener import DAY, HEALTHY, HOUR, ID, Listener, at, failing, letters
 
 
 def source(accepted=None, rejected=None, **fields):

@@ -15,7 +15,7 @@ from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.rejections import awaits_challenge, is_verification_test
 from relay.domain.vendors.request import VendorRequest
-from tests.domain.auth.test_vendor_sources import SOURCE
+from tests.domain.auth.samples import SOURCE
 from tests.domain.vendors.sending import NOW, URL
 from tests.support.vendor_requests import FORM, SAMPLE_TYPES
 

@@ -17,41 +17,14 @@ from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.signatures.schemes import Hmac
 from relay.domain.vendors.signatures.timestamps import format_timestamp
-from relay.domain.vendors.signing import CannotSign, SigningSource, sign_as_vendor
+from relay.domain.vendors.signing import CannotSign, SigningSource
 from relay.domain.vendors.spelling import known_spellings, usual_spelling
 from tests.domain.vendors.sending import NOW, send, sign, with_headers
-from tests.support.every_vendor import EVENT_ID, PUBLIC_KEYS, secret_of, vendor_request
-from tests.support.vendor_requests import JSON, SignedRequest, source_fields
+from tests.domain.vendors.stored import HANDLER, INGEST, LATER, TOKEN, Stored
+from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
+from tests.support.vendor_requests import JSON, SignedRequest
 
-TOKEN = "k3Jd9sLq0PzXw7Vb"
-INGEST, HANDLER = f"https://relay.example.com/in/{TOKEN}", "https://app.example.com/hook"
-LATER = NOW + 3_600
 SHARED_SECRETS = sorted(PROVIDERS.keys() - PUBLIC_KEYS)
-
-
-class Stored:
-    """An event that a source has accepted."""
-
-    def __init__(self, provider, request=None, secret=None, now=NOW, **overrides):
-        self.request = request or vendor_request(provider, INGEST, NOW)
-        self.secret = secret or secret_of(provider)
-        self.options = parse_options(provider, {"hmac": source_fields(provider).get("hmac"), **overrides})
-        self.event = send(provider, self.request, secrets=[self.secret], now=now, **overrides)
-        self.forwarded = self.event.forwarded + original_as_headers(self.event.original)
-
-    def sign(self, *secrets, url=HANDLER, body=None, now=NOW, content_type=None):
-        own = {"content-type": content_type or self.request.headers.get("content-type", JSON)}
-        signed = sign_as_vendor(
-            self.options,
-            [Secret(each) for each in secrets or [self.secret] if each],
-            self.forwarded,
-            event_id=EVENT_ID,
-            url=url,
-            body=body or self.event.payload,
-            now=now,
-            headers=own.items(),
-        )
-        return SignedRequest(signed.url, own | dict(signed.authentication + signed.headers), signed.body)
 
 
 def mac(secret, text, algorithm="sha256"):

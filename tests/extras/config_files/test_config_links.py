@@ -8,7 +8,7 @@ import pytest
 from relay.extras.config_files.parsing import yaml_text
 from relay.extras.config_files.parsing.variables import Variables
 from tests.extras.config_files.applying import SECRET, URL, apply, export, forget_applies
-from tests.extras.config_files.test_config_sources import create_all, listed, signing_secret
+from tests.extras.config_files.sources import create_all, listed, signing_secret
 from tests.services.sources.management import authenticate, create_source
 
 STRIPE = {"provider": "stripe", "secret": "whsec_hunter"}

@@ -14,9 +14,8 @@ from relay.extras.config_files.services import writing
 from relay.store.db.errors import StoreBusy
 from relay.store.queue.acks import AckStore
 from tests.extras.config_files.applying import SECRET, URL, export
-from tests.extras.config_files.test_config_sources import create_all, listed
+from tests.extras.config_files.sources import create_all, listed
 from tests.gateway.api.harness import DEADLINE, JSON
-from tests.services.receipts.test_acks import ack
 from tests.services.sources.management import OTHER, SOURCES, SUBJECT, authenticate, create_source
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -185,9 +184,9 @@ async def test_ack_that_waits_for_an_apply_does_not_delay_other_acks(harness, pa
 
     monkeypatch.setattr(AckStore, "acknowledge", observed)
     async with paused_apply({"endpoints": BEFORE["endpoints"] | {"ledger": {"url": URL, "description": "new"}}}):
-        waiting = asyncio.create_task(ack(harness, receipt, consumer="ledger"))
+        waiting = asyncio.create_task(harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "ledger"}))
         await has_given_way.wait()
-        assert (await ack(harness, receipt, consumer="old")).status == 200
+        assert (await harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "old"})).status == 200
         assert not waiting.done()
     assert (await waiting).status == 200
     failing = "select from endpoint_state s join endpoints e on e.id = s.endpoint_id where e.name = 'ledger'"

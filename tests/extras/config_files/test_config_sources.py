@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
-from relay.domain import ids
 from relay.domain.endpoints.routing_warnings import MAX_CHECKED
 from relay.domain.vendors.providers import PROVIDERS
 from relay.services.sources.models import SourceNew
 from tests.extras.config_files.applying import URL, apply, export, wait_until_blocked
+from tests.extras.config_files.sources import create_all, listed, signing_secret
 from tests.services.sources.management import SOURCES, authenticate, create_source, error_summary, patch
 from tests.services.sources.vendor_sources import rotate, secrets
 from tests.store import bulk
@@ -28,22 +28,6 @@ ENTRIES = {
 async def harness(harness):
     await authenticate(harness)
     return harness
-
-
-async def listed(harness, path=SOURCES):
-    return {each["name"]: each for each in (await harness.get(path)).json()["data"]}
-
-
-async def create_all(harness, config):
-    reply = await harness.send("POST", "/v1/config/apply", {"config": config})
-    assert reply.status == 200, reply
-    assert "hunter" not in str(reply.json())
-    return reply.json()["changes"]
-
-
-async def signing_secret(harness, name):
-    endpoint_id = ids.parse(ids.ENDPOINT, (await listed(harness, "/v1/endpoints"))[name]["id"])
-    return (await harness.api.state.deps.destinations.read([endpoint_id]))[endpoint_id].secret.expose()
 
 
 async def test_sources_are_created_and_exported_without_drift(harness):

@@ -3,7 +3,7 @@
 import re
 
 from relay.extras.console.app import PAGE_MODULES
-from tests.services.customers.test_customer_ids import filled
+from tests.services.customers.operations import filled
 from tests.support.organizations import create_organization
 
 PREFIXES = {

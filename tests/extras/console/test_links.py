@@ -7,8 +7,7 @@ import pytest
 
 from relay.extras.console.links import keep_tenant, tenant_url
 from relay.extras.console.rendering import NAVIGATION
-from tests.extras.console.pages.test_receipt_inspection import resend_form
-from tests.extras.console.pages.test_receipts import dead_event
+from tests.extras.console.pages.receipts import dead_event, resend_form
 from tests.support.organizations import create_organization
 
 KEYS = "/console/settings/keys"

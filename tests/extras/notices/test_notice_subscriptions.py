@@ -10,24 +10,15 @@ from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
 from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import ALL_STATUSES, MessageStore, Selection
 from tests.extras.config_files.applying import URL, apply, export
+from tests.extras.notices.samples import make_notice
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.resending.replays import deliver, replay
+from tests.services.sources.flows import diagnose
 from tests.services.sources.management import authenticate, create_source
-from tests.services.sources.test_flow_warnings import diagnose
 from tests.support.failing import exhaust
 
 NOTICES = {"event_types": ["relay.notice"]}
 SLACK = {"url": "slack://T1/B2", "secret": "token"}
-
-
-async def make_notice(harness, event):
-    """Turn a posted event into a notice, which keeps its deliveries."""
-    receipt = ids.parse(ids.RECEIPT, event["receipt_id"])
-    await harness.sql("update receipts set type = 'relay.notice' where id = $1", receipt)
-    await harness.sql(
-        "update journal set type = 'relay.notice', source = 'relay:operations' where receipt_id = $1", receipt
-    )
-    return receipt
 
 
 async def test_a_notice_is_replayed_only_to_its_own_endpoint(harness):

@@ -20,7 +20,7 @@ from relay.extras.notices.wording.others import write_widespread
 from relay.extras.notices.wording.reader import Reader
 from relay.transports.discord.message import MAX_CONTENT_LENGTH
 from relay.wording.causes import cause
-from tests.domain.notices.test_changes import HEALTHY, Listener, failing, letters
+from tests.domain.notices.listener import HEALTHY, Listener, failing, letters
 
 START = datetime(2026, 1, 1, 12, 30, 45, tzinfo=UTC)
 TEAM = Reader("acct_default", "default", "default", "https://relay.example.com")

@@ -6,6 +6,7 @@ import pytest
 
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.api.openapi_document import DOCUMENT
+from tests.gateway.api.unsatisfiable import UNSATISFIABLE
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 
@@ -17,17 +18,6 @@ FORMATS = {
     "binary": ("/v1/events", JSON | {f"ce-{name}": value for name, value in CLOUDEVENT.items()}, {}),
     "structured": ("/v1/events", {"content-type": "application/cloudevents+json"}, CLOUDEVENT),
     "cloudevents batch": ("/v1/events", {"content-type": "application/cloudevents-batch+json"}, [CLOUDEVENT]),
-}
-UNSATISFIABLE = {
-    "relay-deliver-at": "tomorrow",
-    "relay-channels": "not a channel",
-    "relay-tenant": "*",
-    "relay-event-type": "not a type",
-    "relay-schema": "other.type/v9",
-    "relay-content-digest": f"sha-256=:{'A' * 43}=:",
-    "relay-hops": "99",
-    "relay-subject": "x" * 2000,
-    "relay-ordering-key": "x" * 2000,
 }
 
 

@@ -15,8 +15,8 @@ from relay.observability.metrics.consumer_labels import FILE
 from relay.observability.metrics.layout import build_layout
 from relay.observability.metrics.registry import expose_directory
 from tests.docs.tree import ROOT
+from tests.observability.metrics.samples import REPORT
 from tests.observability.metrics.scraping import Scrape, scrape
-from tests.observability.metrics.test_listener import REPORT
 
 TIMEOUT_SECONDS = 60
 DISPATCHER = t.Process.DISPATCHER

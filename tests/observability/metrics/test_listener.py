@@ -16,6 +16,7 @@ from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import Metrics, definitions
 from relay.observability.metrics.layout import label_combinations
 from relay.observability.metrics.model import Merge, Metric, MetricType
+from tests.observability.metrics.samples import REPORT
 from tests.observability.metrics.scraping import scrape
 from tests.support.attempt_facts import attempt, ref
 
@@ -47,25 +48,6 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
 
 GATEWAY, DISPATCHER = t.Process.GATEWAY, t.Process.DISPATCHER
 NOW = 1_700_000_000.5
-
-REPORT = h.QueueMeasured(
-    active_customers=35,
-    failing_customers=30,
-    widespread_failures=1,
-    scheduled=4,
-    pending=3,
-    in_flight=2,
-    dead=7,
-    oldest_pending_age=1.5,
-    oldest_open_receipt_age=61.0,
-    dead_by_consumer=(("billing", 4), ("ledger", 3)),
-    open_breakers=("ledger",),
-    default_partition_rows=1,
-    journal_default_partition_rows=2,
-    leases_expired=5,
-    unaccounted=None,
-    days_ahead=((h.DayTable.JOURNAL, 14), (h.DayTable.ATTEMPTS, 13)),
-)
 
 
 def metrics_of(process: t.Process, consumers: int = 10) -> Metrics:

@@ -11,23 +11,11 @@ from relay.extras.svix.api.app import SvixApi
 from relay.gateway.ingest.producer_errors import MAX_COUNTERS_PER_TENANT
 from relay.store.catalog.schemas import SchemaStore
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
+from tests.services.catalog.violations import INVALID, require_numbers, violate
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.notices import create_notifier
 from tests.support.organizations import UIDS, create_organization
-
-INVALID = {"type": "invoice.paid", "total": "ada@example.com"}
-
-
-async def require_numbers(harness):
-    schema = {"properties": {"total": {"type": "number"}}}
-    assert (await harness.send("PUT", "/v1/schemas/invoice.paid/v1", schema)).status == 201
-
-
-async def violate(harness, times=1):
-    for _ in range(times):
-        assert (await harness.send("POST", "/v1/events", INVALID)).status == 422
-    await harness.producers.flush()
 
 
 async def failing(harness, tenant="acct_default"):

@@ -8,7 +8,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.history.lookup import Lookup
 from tests.gateway.api.harness import JSON
-from tests.services.customers.test_customer_isolation import OPERATIONS, Victim, id_pattern, path_of, send
+from tests.services.customers.operations import OPERATIONS, filled, id_pattern, path_of, send
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
@@ -18,12 +18,6 @@ BY_ID = sorted(
     (each for each in OPERATIONS.values() if id_pattern(each) not in (None, "^acct_")),
     key=lambda each: (each["method"] != "GET", each["method"] == "DELETE", -len(each["path"])),
 )
-
-
-async def filled(harness, organization, uid):
-    customer = Victim(harness, organization.customers[uid], organization.headers(uid))
-    await customer.fill()
-    return customer
 
 
 async def request(customer, operation, headers, query="", *, names_endpoint=True):

@@ -8,7 +8,6 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.store.auth.small_organizations import MAX_CUSTOMERS
 from relay.store.db import statements
 from relay.store.db.errors import StoreUnavailable
 from relay.store.history.customer_totals import ROUND_SECONDS, CustomerTotalsRecorder
@@ -17,30 +16,12 @@ from relay.store.history.workload import read_busy_workload
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.stats.activity import read_customer_activity
 from tests.gateway.api.harness import ENDPOINTS
+from tests.services.customers.signals import fail_all, make_large
 from tests.support.failing import exhaust, fail_for, succeed
 from tests.support.installation import eventually
 from tests.support.organizations import UIDS, create_organization
 
 ALL = "/v1/signals?include_customers=true"
-
-
-async def fail_all(harness, organization):
-    """Give each customer a failing endpoint with a dead letter. Return the last one's path, and act in its customer."""
-    for uid in UIDS:
-        organization.act_in(uid)
-        endpoint = await harness.create(disable_after_seconds=100)
-        await harness.post_event()
-        await exhaust(harness)
-    return f"{ENDPOINTS}/{endpoint['id']}"
-
-
-async def make_large(harness, organization):
-    await harness.sql(
-        "insert into tenants (id, name, kind, parent, partition)"
-        " select $1 || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
-        organization.id,
-        MAX_CUSTOMERS,
-    )
 
 
 async def totals(harness, organization):

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.services.customers.access import portal_headers
-from tests.services.customers.test_customer_isolation import OPERATIONS, Victim, attempts, path_of, send
+from tests.services.customers.operations import OPERATIONS, Victim, attempts, path_of, send
 from tests.support.credentials import bearer
 
 READS = {

@@ -14,9 +14,9 @@ from relay.domain.ids import ENDPOINT, parse
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL, Harness
+from tests.services.endpoints.samples import BOT, TELEGRAM
 from tests.support.asgi import Reply, call
 
-BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 NEW_BOT = "110201543:BBBdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
 CHATS = [
@@ -25,7 +25,6 @@ CHATS = [
     ("discord://4711?thread_id=8", HOOK),
     ("slack://T024BE7LD/B07QX2K9Z4M", HOOK),
 ]
-TELEGRAM = {"url": "telegram://42", "secret": BOT}
 DISCORD = {"url": "discord://4711", "secret": HOOK}
 
 

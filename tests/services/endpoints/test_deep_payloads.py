@@ -3,15 +3,13 @@
 import pytest
 
 from tests.gateway.api.harness import JSON, Harness
+from tests.services.endpoints.samples import DEEP, FILTER
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
 from tests.services.sources.vendor_sources import sql
 from tests.support.asgi import call
 from tests.support.consistency import assert_consistent_through
 from tests.support.vendor_requests import source_fields
-
-DEEP = b'{"n":1,"deep":%b%b}' % (b"[" * 200_000, b"]" * 200_000)
-FILTER = {"data": {"n": 1}}
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@ from relay.wording.impact import predates_channels
 from tests.extras.notices.team import Team
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.endpoints.defaults import rejected, set_defaults
+from tests.services.endpoints.samples import GITHUB, HANDLERS
 from tests.services.failures.disabling import act, disable_as_failing
 from tests.services.preview.support import preview, succeed
 from tests.services.resending.recoveries import SKIPPING, outage, recover
@@ -14,14 +15,6 @@ from tests.support.failing import exhaust
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 
-GITHUB = {"provider": "github", "secret": "a long enough webhook secret"}
-HANDLERS = {
-    "linked": {"source": "gh"},
-    "implied": {"signature": "github", "secret": GITHUB["secret"]},
-    "filtered": {"filter": {"metadata": {"source": "gh"}}, "wildcard_sources": ["gh"]},
-    "typed": {"event_types": ["github.*"]},
-    "notices": {"event_types": ["relay.notice"]},
-}
 OTHERS = {"plain": {}, "own": {"channels": ["x"]}, "none": {"channels": []}}
 EXPECTED = {name: [] for name in ("gh", "none", *HANDLERS)} | {"plain": ["v1"], "own": ["x"]}
 

@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives import serialization
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from tests.gateway.api.harness import ENDPOINTS, URL
-from tests.services.endpoints.test_endpoints import destination
+from tests.services.endpoints.editing import destination
 from tests.support.certificates import ClientCA
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust

@@ -9,7 +9,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.erasure.payloads import ErasureSteps
 from tests.gateway.api.harness import JSON
-from tests.services.erasure.test_payload_expiry import retain, sweep
+from tests.services.erasure.expiry import retain, sweep
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing

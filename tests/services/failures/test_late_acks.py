@@ -3,7 +3,7 @@
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.failures.test_operational_events import subscribe, types
+from tests.services.failures.operational_events import subscribe, types
 from tests.support.failing import fail, stay_silent
 from tests.support.pull import Consumer, expire_leases
 

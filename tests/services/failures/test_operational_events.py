@@ -10,29 +10,12 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.queue.acks import AckStore
 from tests.gateway.api.harness import ENDPOINTS, JSON
+from tests.services.failures.operational_events import published, subscribe, types
 from tests.store.verification import run_verification
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
 from tests.support.organizations import create_organization
-
-
-async def published(harness):
-    """Return the operational events' payloads, in journal order."""
-    rows = await harness.sql("select payload from journal where source = 'relay:operations' order by number")
-    return [json.loads(row[0]) for row in rows]
-
-
-async def types(harness):
-    return [each["type"].split(".")[-1] for each in await published(harness)]
-
-
-async def subscribe(harness, *patterns):
-    """Create a paused subscriber, whose deliveries the test does not claim."""
-    endpoint = await harness.create(event_types=["unused"])
-    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
-    await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": patterns})
-    return endpoint
 
 
 async def test_organization_learns_about_a_customers_endpoint(harness, organization):

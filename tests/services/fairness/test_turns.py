@@ -10,7 +10,7 @@ from relay.services.context import Client, query
 from relay.store.db.database import Database
 from relay.store.queue.expiry import ExpiryStore
 from relay.web.auth.caller import Caller
-from tests.services.failures.test_failing_endpoints import age_deliveries
+from tests.support.failing import age_deliveries
 from tests.support.pull import Consumer
 
 

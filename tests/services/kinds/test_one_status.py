@@ -18,9 +18,9 @@ from relay.extras.ui.wording import DELIVERY_CHOICES, ENDPOINT_STATUSES, EVENT_C
 from relay.store.stats.activity import read_customer_activity
 from relay.store.stats.customers import CustomerHealthReader
 from tests.extras.console.harness import Page
-from tests.services.customers.test_customer_signals import make_large
+from tests.services.customers.signals import make_large
+from tests.services.kinds.customer import PORTAL, SVIX_ENDPOINT, Customer
 from tests.services.kinds.kinds import STATES
-from tests.services.kinds.test_every_kind import PORTAL, SVIX_ENDPOINT, Customer
 from tests.services.signals.doctor import _client as api_client
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import fail, gone, succeed

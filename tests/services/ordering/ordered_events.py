@@ -5,6 +5,11 @@ from tests.gateway.api.harness import new_id
 from tests.support.claiming import claim_due
 from tests.support.failing import succeed
 
+PASS_HOUR = """
+    update deliveries set scheduled_for = scheduled_for - interval '1 hour',
+        due_at = case when due_at = parked_at() then due_at else due_at - interval '1 hour' end
+"""
+
 BATCH = "/v1/events/batch"
 
 

@@ -4,13 +4,9 @@ import pytest
 
 from relay.store.queue.ordering import OrderingStore
 from tests.gateway.api.harness import ENDPOINTS
-from tests.services.ordering.ordered_events import drain, post
+from tests.services.ordering.ordered_events import PASS_HOUR, drain, post
 
 SCHEDULE = "update deliveries set scheduled_for = now() + interval '1 hour' where id = $1"
-PASS_HOUR = """
-    update deliveries set scheduled_for = scheduled_for - interval '1 hour',
-        due_at = case when due_at = parked_at() then due_at else due_at - interval '1 hour' end
-"""
 
 
 async def test_event_waits_behind_a_scheduled_one(harness):

@@ -7,7 +7,7 @@ from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.turns import PreviewTurns
 from relay.web.problems import ErrorCode, ProblemError
 from relay.wording.impact import findings
-from tests.extras.notices.test_notice_subscriptions import make_notice
+from tests.extras.notices.samples import make_notice
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.preview.support import LARGE, add_noise, counts, post, preview, propose, script, succeed
 from tests.support.runtime import real_runtime

@@ -9,7 +9,7 @@ import pytest
 
 from tests.gateway.api.harness import ENDPOINTS, Harness
 from tests.services.customers.access import portal_headers
-from tests.services.endpoints.test_deep_payloads import DEEP, FILTER
+from tests.services.endpoints.samples import DEEP, FILTER
 from tests.services.failures.disabling import act
 from tests.services.ordering.ordered_events import claim, release
 from tests.services.resending.recoveries import SINCE, SKIPPING, outage, recover

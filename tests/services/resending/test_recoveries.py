@@ -13,7 +13,7 @@ from relay.store.jobs.history import MAX_RUNNING
 from relay.store.jobs.steps import StepFailed
 from tests.gateway.api.harness import ENDPOINTS, new_id
 from tests.services.failures.disabling import act
-from tests.services.failures.test_operational_events import subscribe
+from tests.services.failures.operational_events import subscribe
 from tests.services.ordering.ordered_events import claim as claim_ordered
 from tests.services.ordering.ordered_events import drain
 from tests.services.resending.recoveries import (

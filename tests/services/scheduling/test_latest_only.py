@@ -10,31 +10,17 @@ import pytest
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS, new_id
+from tests.services.scheduling.series import PROVISIONAL, VOID, names
 from tests.support.asgi import call
 from tests.support.claiming import claim_due
 from tests.support.failing import fail, succeed
 from tests.support.latest_only import LatestOnly
 from tests.support.pull import Consumer
 
-VOID = """
-    select v.result from receipts r,
-        void_events(array[r.id], pg_current_wal_lsn(),
-                    ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint, 1, '{}', null) v
-    where r.event_id = $1
-"""
-PROVISIONAL = """
-    update deliveries set order_no = order_no - (1::bigint << 62)
-    where receipt_id in (select id from receipts where event_id = any ($1))
-"""
-
 
 @pytest.fixture
 async def latest(harness):
     return await LatestOnly.create(harness)
-
-
-def names(kind, count):
-    return [f"{kind}{number}" for number in range(count)]
 
 
 async def blocks_read(harness, call):

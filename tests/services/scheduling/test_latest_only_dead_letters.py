@@ -2,7 +2,6 @@
 
 import json
 import os
-from importlib.resources import files
 
 import pytest
 
@@ -15,7 +14,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.resending.recoveries import SINCE, SKIPPING, finish, recover, resume_without_recovery, start
 from tests.services.resending.recoveries import step as step_recovery
-from tests.services.scheduling.test_latest_only import PROVISIONAL, VOID, names
+from tests.services.scheduling.series import PROVISIONAL, VOID, die, names, post_dead, upgrade
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
 from tests.support.consistency import assert_consistent_through
@@ -25,28 +24,11 @@ from tests.support.pull import Consumer
 from tests.support.vendor_requests import source_fields
 
 KILL = "update deliveries set status = 'dead', dead_at = now(), dead_reason = $1 where status = 'pending'"
-AS_IN_0_5_0 = """
-    update deliveries d
-    set order_no = case when d.order_key is not null then d.order_no end,
-        series = case when d.order_key is not null
-                      then hashtextextended(ordering_key_of(j.forwarded), hashtextextended(j.type, 0)) end
-    from journal j where j.receipt_id = d.receipt_id
-"""
 
 
 @pytest.fixture(params=["block", "skip"])
 async def latest(harness, request):
     return await LatestOnly.create(harness, delay=0, on_dead_letter=request.param)
-
-
-async def die(latest, name):
-    await exhaust(latest.harness, (await latest.claim())[name])
-    await latest.sequence()
-
-
-async def post_dead(latest, name):
-    await latest.post(name)
-    await die(latest, name)
 
 
 async def post_canceled_by_script(latest, name):
@@ -69,15 +51,6 @@ async def resend_in_bulk(latest, way):
         assert reply.status == 202
         while await ReplaySteps(harness.database, entropy=os.urandom).take_step():
             pass
-
-
-async def upgrade(harness):
-    await harness.sql(AS_IN_0_5_0)
-    await harness.sql("delete from series_marks")
-    (backfill,) = (each for each in (files("relay.store") / "migrations").iterdir() if "set_series" in each.name)
-    cursor = None
-    while cursor := (await harness.sql(backfill.read_text(), cursor))[0][0]:
-        pass
 
 
 @pytest.mark.parametrize("is_early", [True, False])

@@ -12,7 +12,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.resending.recoveries import SINCE, SKIPPING, finish, recover, resume_without_recovery, start
 from tests.services.resending.recoveries import step as step_recovery
-from tests.services.scheduling.test_latest_only_dead_letters import die, post_dead, upgrade
+from tests.services.scheduling.series import die, post_dead, upgrade
 from tests.services.sources.management import authenticate, patch
 from tests.services.sources.rejections import fix, mistyped, retry, send
 from tests.support.consistency import assert_consistent_through

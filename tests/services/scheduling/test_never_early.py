@@ -1,24 +1,19 @@
 """Nothing is sent before an event's `deliver_at` or its endpoint's `delay_seconds`."""
 
 import json
-from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from tests.gateway.api.harness import ENDPOINTS, JSON
-from tests.services.ordering.ordered_events import BATCH, claim, drain
-from tests.services.ordering.test_ordering_schedules import PASS_HOUR
+from tests.services.ordering.ordered_events import BATCH, PASS_HOUR, claim, drain
 from tests.services.resending.recoveries import SKIPPING, recover
 from tests.services.resending.replays import replay
-from tests.store.history.test_signals import VOID
+from tests.services.scheduling.waiting import in_minutes
+from tests.store.states import VOID
 from tests.support.asgi import call
 from tests.support.failing import exhaust, fail, fail_for
 
 any_ordering = pytest.mark.parametrize("ordering", ["none", "endpoint"])
-
-
-def in_minutes(minutes):
-    return (datetime.now(UTC) + timedelta(minutes=minutes)).isoformat()
 
 
 async def schedule(harness, minutes=50, name="a"):

@@ -1,5 +1,7 @@
 """Cancel or replace a waiting delivery, or send it now."""
 
+from datetime import UTC, datetime, timedelta
+
 from relay.domain import ids
 
 SCHEDULE = """
@@ -23,3 +25,7 @@ async def replace(harness, event, newer):
         event["deliveries"][0]["id"],
         ids.parse(ids.RECEIPT, newer["receipt_id"]),
     )
+
+
+def in_minutes(minutes):
+    return (datetime.now(UTC) + timedelta(minutes=minutes)).isoformat()

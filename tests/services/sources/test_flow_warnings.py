@@ -1,10 +1,9 @@
 """Responses and the doctor warn when a source and its endpoints do not reach each other."""
 
-import httpx
 import pytest
 
 from tests.extras.config_files.applying import URL
-from tests.services.signals.doctor import doctor, local_doctor
+from tests.services.sources.flows import diagnose
 from tests.services.sources.management import authenticate, create_source, patch
 
 
@@ -12,15 +11,6 @@ from tests.services.sources.management import authenticate, create_source, patch
 async def source(harness):
     await authenticate(harness)
     return await create_source(harness, "payments", provider="stripe", secret="whsec_hunter", forward_to=URL)
-
-
-async def diagnose(harness):
-    """Return the doctor's findings, which must be the same with and without access to the database."""
-    key = dict(harness.default_headers)["Authorization"].removeprefix("Bearer ")
-    both = await local_doctor(harness.database), await doctor(httpx.ASGITransport(harness.app), key)
-    local, remote = (tuple(each for each in findings if each.check == "sources") for findings in both)
-    assert local == remote
-    return remote
 
 
 async def test_a_type_without_the_prefix_is_reported_everywhere(harness, source):

@@ -2,19 +2,14 @@
 
 import pytest
 
-from tests.services.endpoints.test_chat_endpoints import TELEGRAM
+from tests.services.endpoints.samples import TELEGRAM
 from tests.services.failures.outage import REFUSED, Outage
-from tests.support.credentials import bearer
-from tests.support.harness_vendor import create_vendor
+from tests.services.sources.flows import send
 from tests.support.pull import Consumer, expire_leases
 
+__all__ = ["send"]
+
 BOTH = {"event_types": ["*", "shop.*"]}
-
-
-@pytest.fixture
-async def send(harness):
-    harness.default_headers[:] = [bearer((await harness.credentials.key("admin", "ingest")).secret)]
-    return await create_vendor(harness)
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from relay.domain import ids
 from relay.domain.egress.policy import EgressPolicy
 from tests.services.customers.access import restrict, use_own_key
 from tests.services.endpoints.editing import change, sign_in
-from tests.services.transformations.test_transformations import SAMPLE, allow_scripts, pointers, preview
+from tests.services.transformations.previews import SAMPLE, allow_scripts, pointers, preview
 from tests.support.scripts import handler
 
 PRIVATE_URL = "https://127.0.0.2/hook"

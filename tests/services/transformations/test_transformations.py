@@ -15,27 +15,12 @@ from relay.web.auth.caller import ANONYMOUS
 from tests.gateway.api.harness import ENDPOINTS, URL
 from tests.services.customers.access import ELSEWHERE, use_own_key
 from tests.services.endpoints.editing import change, destination, sign_in
+from tests.services.transformations.previews import SAMPLE, allow_scripts, pointers, preview
 
 CODE = "function handler(w) { w.payload = [w.payload, w.env.key]; console.log(w.url); return w }"
 SCRIPT = {"code": CODE, "variables": {"key": "private-value"}}
-SAMPLE = {"type": "invoice.paid", "payload": 9007199254740993}
 
 as_customer = pytest.mark.parametrize("become_customer", [use_own_key, sign_in])
-
-
-async def preview(harness, endpoint, **fields):
-    return await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/transformation/test", fields)
-
-
-async def allow_scripts(harness, organization):
-    reply = await harness.send("PATCH", f"/v1/tenants/{organization.id}", {"portal": {"transformations": True}})
-    assert reply.json()["portal"]["transformations"]
-    organization.act_in("ada")
-
-
-def pointers(reply):
-    assert reply.status == 422, reply
-    return [each["pointer"] for each in reply.json()["errors"]]
 
 
 async def test_revisions_are_immutable_and_never_reused(harness):

@@ -6,9 +6,10 @@ import re
 import asyncpg
 import pytest
 
-from relay.store.db.migrate import Migration, migrate, migrations
+from relay.store.db.migrate import migrate, migrations
 from relay.store.db.migrate.cached_plans import discard_cached_plans
 from relay.store.db.migrate.functions import declared_functions, function_sources
+from tests.store.db.migrating import extended
 from tests.support.installation import eventually
 
 SAMPLES = """
@@ -37,11 +38,6 @@ select array(
     join pg_proc p on p.oid = d.refobjid join pg_type t on t.oid = p.prorettype
     join pg_attribute a on a.attrelid = t.typrelid and a.attnum > 0 and not a.attisdropped
     where strpos(r.ev_action::text, '"' || a.attname || '"') = 0)"""
-
-
-def extended(*scripts):
-    bundled = migrations()
-    return [*bundled, *(Migration(n, f"{n:04}_later", sql) for n, sql in enumerate(scripts, len(bundled) + 1))]
 
 
 def early_readers(bundled, functions):

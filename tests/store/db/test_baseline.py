@@ -1,6 +1,5 @@
 """A database that the schema files create equals one that went through the migrations."""
 
-import asyncio
 import re
 import subprocess
 from contextlib import closing
@@ -9,12 +8,14 @@ import psycopg
 import pytest
 
 from relay.embedded.programs import find_programs, program_environment
-from relay.store.db.database import Database
-from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate, migrations
+from relay.store.db.migrate import migrations
 from relay.store.db.migrate.baseline import table_names
 from relay.store.db.statements import SCHEMA_FILE, STORE_DIRECTORY
 from tests.released.versions import RELEASES
+from tests.store.db.migrating import blank_dsn, query, run_migrate
 from tests.support.database import TEMPLATE
+
+__all__ = ["blank_dsn"]
 
 pytestmark = pytest.mark.own_database
 
@@ -37,23 +38,6 @@ group by parent order by parent"""
 
 HAS_FENCE = "select 1 where to_regclass('upgrade_fence') is not null"
 READ_FENCE = "select oldest_schema from upgrade_fence"
-
-
-def query(dsn, sql):
-    with closing(psycopg.connect(dsn, autocommit=True)) as connection:
-        cursor = connection.execute(sql)
-        return cursor.fetchall() if cursor.description else None
-
-
-def run_migrate(dsn, **files):
-    async def run():
-        database = await Database.connect(dsn, name="relay-tests", size=1, timeout=MIGRATION_TIMEOUT_SECONDS)
-        try:
-            await migrate(database, **files)
-        finally:
-            await database.close()
-
-    asyncio.run(run())
 
 
 def run_every_migration(dsn):
@@ -113,12 +97,6 @@ def new_objects(shared_dsn):
 @pytest.fixture
 def new_dsn(database_server):
     with database_server.sync_copy_of(TEMPLATE) as dsn:
-        yield dsn
-
-
-@pytest.fixture
-def blank_dsn(database_server):
-    with database_server.sync_copy_of("template0") as dsn:
         yield dsn
 
 

@@ -8,7 +8,6 @@ import traceback
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack
 from functools import partial
-from urllib.parse import quote, urlsplit, urlunsplit
 
 import asyncpg
 import pytest
@@ -31,6 +30,7 @@ from relay.store.db.errors import (
 from relay.store.db.migrate import migrate
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
+from tests.store.db.sessions import guest_dsn
 from tests.store.harness import POLL_SECONDS, Harness
 from tests.store.timeouts import until_available
 from tests.support.database import Server
@@ -91,16 +91,6 @@ async def test_missing_privilege_raises_not_permitted(empty_dsn: str, database_s
     with pytest.raises(NotPermitted, match="permission denied for schema public"):
         await migrate(database)
     await database.close()
-
-
-async def guest_dsn(dsn: str, server: Server, password: str) -> str:
-    """Return a DSN for the same database as a role that owns nothing. The role's real password is `guest`."""
-    await server.run(
-        "do $$ begin create role relay_guest login password 'guest'; exception when duplicate_object then null; end $$"
-    )
-    parts = urlsplit(dsn)
-    host = parts.netloc.rpartition("@")[2]
-    return urlunsplit(parts._replace(netloc=f"relay_guest:{quote(password)}@{host}"))
 
 
 async def test_statement_cached_before_migration_raises_busy(harness: Harness, database_dsn: str) -> None:

@@ -2,30 +2,11 @@
 
 import pytest
 
-from relay.store.db.database import Database
 from relay.store.db.migrate import migrate, migrations
-from tests.store.db.test_upgrade_gate import FENCE
+from tests.store.db.migrating import migrate_until
+from tests.store.db.sessions import FENCE
 from tests.support.later_release import SAFE, UNSAFE, later_files
 from tests.support.releases import PREVIOUS
-
-
-class Interrupted(Exception):
-    pass
-
-
-async def migrate_until(dsn, number, **files):
-    """Interrupt a run once it has recorded this migration."""
-
-    def report(message):
-        if message.startswith(f"applying {number + 1:04}"):
-            raise Interrupted
-
-    database = await Database.connect(dsn, name="relay migrate", size=1, timeout=300)
-    try:
-        with pytest.raises(Interrupted):
-            await migrate(database, report, **files)
-    finally:
-        await database.close()
 
 
 async def read_fence(database):

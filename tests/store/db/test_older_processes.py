@@ -5,8 +5,8 @@ import pytest
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import migrate, migrations
 from relay.store.db.upgrade_gate import SCHEMA_LOCK
-from tests.store.db.test_added_columns import extended
-from tests.store.db.test_upgrade_gate import session
+from tests.store.db.migrating import extended
+from tests.store.db.sessions import session
 from tests.support.releases import PREVIOUS, RELEASES
 
 pytestmark = pytest.mark.own_database

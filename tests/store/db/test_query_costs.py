@@ -8,9 +8,7 @@ another test would change the block counts.
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import cycle, islice
@@ -24,7 +22,7 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
 from relay.store.db import statements
 from relay.store.db.calls import on
-from relay.store.db.database import _SESSION_SETTINGS, Database
+from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.db.paging import WINDOWS
 from relay.store.dead_letters.listing import DeadLetters
@@ -32,7 +30,8 @@ from relay.store.history.listing import NEWEST, HistoryReader
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
-from tests.store.harness import TENANT, Harness, attempt, event, idempotency_key, new_id, single_connection
+from tests.store.db.sessions import ProfiledSession, profiled_session
+from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id
 from tests.support.database import TEMPLATE, Server
 
 pytestmark = pytest.mark.slow
@@ -61,22 +60,6 @@ SMALL = Size("relay_small", 5_000, 10, 0)
 DEEP = Size("relay_deep", 100_000, 10, 1_000)
 WIDE = Size("relay_wide", 50_000, 10_000, 0)
 SIZES = (SMALL, DEEP, WIDE)
-
-
-@dataclass(frozen=True, slots=True)
-class ProfiledSession:
-    """A harness whose session logs the plan and buffer usage of each statement."""
-
-    harness: Harness
-    messages: list[str]
-
-    @property
-    def blocks(self) -> int:
-        """Return the blocks touched by the logged statements, and clear the log."""
-        plans = [json.loads(message.split("plan:", 1)[1])["Plan"] for message in self.messages if "plan:" in message]
-        self.messages.clear()
-        assert plans, "No statement was logged."
-        return sum(int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]) for plan in plans)
 
 
 async def fill(dsn: str, size: Size) -> None:
@@ -112,20 +95,6 @@ def filled(database_server: Server) -> Iterator[Server]:
     yield database_server
     for size in SIZES:
         asyncio.run(database_server.drop(size.name))
-
-
-@asynccontextmanager
-async def profiled_session(dsn: str) -> AsyncIterator[ProfiledSession]:
-    """Open a session with the store's settings and `auto_explain` enabled."""
-    connection = await asyncpg.connect(dsn, server_settings=_SESSION_SETTINGS)
-    messages: list[str] = []
-    await connection.execute("load 'auto_explain'; set client_min_messages = notice")
-    for setting in ("log_min_duration = 0", "log_level = notice", "log_format = json", "log_timing = off"):
-        await connection.execute(f"set auto_explain.{setting}")
-    await connection.execute("set auto_explain.log_analyze = on; set auto_explain.log_buffers = on")
-    connection.add_log_listener(lambda _, message: messages.append(str(message)))
-    yield ProfiledSession(Harness.for_database(single_connection(connection)), messages)
-    await connection.close()
 
 
 @pytest.fixture

@@ -2,7 +2,6 @@
 
 import asyncio
 import re
-from contextlib import asynccontextmanager
 
 import asyncpg
 import pytest
@@ -20,6 +19,7 @@ from relay.store.db.upgrade_gate import (
     schema_number,
 )
 from tests.released.chores import SHIM_MARKER
+from tests.store.db.sessions import FENCE, session
 from tests.support.gates import gate
 from tests.support.installation import eventually
 from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE
@@ -27,7 +27,6 @@ from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE
 REQUIRE = "select require_release($1, 'a feature')"
 FEATURES = function_sources()["gated_features"]
 READ = "select count(*) from endpoints"
-FENCE = "select oldest_schema from upgrade_fence"
 SCHEMAS = {each.version: each.schema for each in RELEASES}
 RELAY_SETTINGS = {
     "plan_cache_mode": "force_generic_plan",
@@ -35,15 +34,6 @@ RELAY_SETTINGS = {
     "idle_in_transaction_session_timeout": "10s",
 }
 Fenced = asyncpg.ObjectNotInPrerequisiteStateError
-
-
-@asynccontextmanager
-async def session(dsn, **settings):
-    connection = await asyncpg.connect(dsn, server_settings=settings)
-    try:
-        yield connection
-    finally:
-        await connection.close()
 
 
 def older_session(dsn, name="relay gateway api", schema=str(PREVIOUS.schema), **settings):

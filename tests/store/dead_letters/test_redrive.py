@@ -26,29 +26,16 @@ from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.history.listing import HistoryReader
 from relay.store.history.receipts import DeliveryView, ReceiptView
 from relay.store.request_keys.outcomes import StoredResponse
+from tests.store.dead_letters.redriving import DONE, redrive_receipt
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
 from tests.store.verification import run_verification
 
 OTHER = "acct_other"
-DONE = StoredResponse(202, b"{}")
 
 
 @pytest.fixture
 def redrives(harness: Harness) -> RedriveStore:
     return RedriveStore(harness.database, entropy=os.urandom, key_retention_seconds=3600.0)
-
-
-async def redrive_receipt(
-    redrives: RedriveStore, receipt: UUID, *, consumer: str | None = None, tenant: str = TENANT
-) -> tuple[tuple[RedrivenDelivery, ...] | None, RedriveEffect]:
-    results: list[tuple[RedrivenDelivery, ...] | None] = []
-
-    async def work(redrive: RedriveTransaction) -> StoredResponse:
-        results.append(await redrive.receipt(receipt, consumer=consumer))
-        return DONE
-
-    outcome = await redrives.perform(tenant, None, work)
-    return results[0], outcome.effect
 
 
 async def redrive_delivery(redrives: RedriveStore, delivery: UUID, *, tenant: str = TENANT) -> DeliveryView | None:

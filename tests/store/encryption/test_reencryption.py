@@ -9,20 +9,17 @@ from uuid import UUID
 
 import pytest
 
-from relay.admin.reencryption import ReencryptionResult, Reencryptor
+from relay.admin.reencryption import ReencryptionResult
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Transformation
 from relay.domain.transformations.script import Script
 from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
-from relay.store.encryption.keys import EncryptionKeyMismatch, MissingKeys, check_keys, register_keys, registered_keys
+from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys, register_keys, registered_keys
 from relay.store.encryption.reencryption import FIRST, Reencryption, SecretCounts, SecretUser
-from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
+from relay.store.encryption.vault import DecryptionFailed, Vault
+from tests.store.encryption.vaults import BATCH, COMBINED_VAULT, LOST, NEW, NEW_VAULT, OLD, OLD_VAULT, reencrypt
 from tests.store.harness import TENANT, UNLIMITED, Harness, new_id
-
-OLD, NEW, LOST = new_key(), new_key(), new_key()
-OLD_VAULT, NEW_VAULT, COMBINED_VAULT = Vault([OLD]), Vault([NEW]), Vault([NEW, OLD])
-BATCH = 3
 
 
 @pytest.fixture
@@ -37,12 +34,6 @@ async def old_harness(database: Database) -> Harness:
 async def add_endpoint_with_keys(database: Database, *keys: Secret, name: str) -> UUID:
     """Create an endpoint as a process with these keys would."""
     return await Harness.for_database(database, vault=Vault(keys)).add_endpoint(replace(UNLIMITED, name=name))
-
-
-async def reencrypt(database: Database, vault: Vault = COMBINED_VAULT, *, give_up: bool = False) -> ReencryptionResult:
-    """Run the re-encryption as the command does, in small batches."""
-    lost = await register_keys(database, vault, allow_missing=MissingKeys.ALL if give_up else MissingKeys.SOME)
-    return await Reencryptor(Reencryption(database, vault), lost, lambda *_: None, batch=BATCH).run(give_up=give_up)
 
 
 def summary(result: ReencryptionResult) -> tuple[int, tuple[SecretUser, ...], int, int]:

@@ -13,17 +13,11 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.db import statements
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.health import DETAIL_SAMPLE_SIZE, LIST_SAMPLE_SIZE, EndpointHealthReader
-from tests.store.dead_letters.test_redrive import redrive_receipt
+from tests.store.dead_letters.redriving import redrive_receipt
 from tests.store.harness import TENANT, Harness, attempt
+from tests.store.states import BLOCKING_SQL
 
 MANY = DETAIL_SAMPLE_SIZE + 10
-
-BLOCKING_SQL = {
-    "breaker": "update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'",
-    "pause": "update endpoints set status = 'paused'",
-    "rate limit": "with slow as (update endpoints set rate_per_second = 0.001)"
-    " update endpoint_state set tokens = 0, tokens_at = now()",
-}
 
 
 async def attempted_receipts(world: Harness, endpoint: UUID) -> tuple[list[UUID], list[UUID]]:

@@ -9,7 +9,7 @@ from relay.domain.endpoints.config import OAuth2Options
 from relay.store.auth.tenants import TenantStore
 from relay.store.endpoints.tokens import SharedToken
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
-from tests.store.encryption.test_reencryption import NEW_VAULT, OLD_VAULT
+from tests.store.encryption.vaults import NEW_VAULT, OLD_VAULT
 from tests.store.harness import TENANT
 
 OPTIONS = OAuth2Options("https://example.com/token", "relay", Secret("secret"))

@@ -1,7 +1,7 @@
 """Erasure removes every copy of an event's data, in any state and under concurrency, and keeps the journal valid."""
 
 import asyncio
-from dataclasses import astuple, replace
+from dataclasses import astuple
 
 import pytest
 
@@ -11,6 +11,7 @@ from relay.domain.events.subject import subject_digest
 from relay.store.dead_letters.redrive import NotRedrivable
 from relay.store.erasure.payloads import ErasureSteps, ErasureStore, EventIsUnfinished
 from relay.store.history.receipts import Payload
+from tests.store.erasure.subjects import ADA, about
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
 from tests.store.verification import (
     add_invoice_endpoint,
@@ -20,13 +21,6 @@ from tests.store.verification import (
     redrive,
     run_verification,
 )
-
-ADA = subject_digest("ada")
-
-
-def about(digest, **fields):
-    new_event = event(payload=b'"secret"', **fields)
-    return replace(new_event, envelope=new_event.envelope._replace(subject_digest=digest, forwarded=(("ce-a", "b"),)))
 
 
 async def test_event_in_any_state_is_erased_and_verifies(harness):

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.released.versions import RELEASES
-from tests.store.db.test_baseline import blank_dsn, query, run_migrate
+from tests.store.db.migrating import blank_dsn, query, run_migrate
 
 __all__ = ["blank_dsn"]
 

@@ -8,7 +8,7 @@ from relay.store.history.customer_totals import CustomerTotalsRecorder
 from relay.store.history.signals import SignalStore
 from relay.store.notices.summary import MAX_CUSTOMER_SUBJECTS
 from tests.store import bulk
-from tests.store.db.test_query_costs import profiled_session
+from tests.store.db.sessions import profiled_session
 
 pytestmark = pytest.mark.slow
 

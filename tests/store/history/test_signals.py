@@ -19,8 +19,9 @@ from relay.store.history.workload import MAX_ACCEPTED, MAX_CONSUMERS, BlockedEnd
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
-from tests.store.dead_letters.test_redrive import redrive_receipt
+from tests.store.dead_letters.redriving import redrive_receipt
 from tests.store.harness import TENANT, UNLIMITED, Harness, attempt, event, new_id
+from tests.store.states import VOID
 
 OTHER = "acct_other"
 
@@ -332,12 +333,6 @@ async def test_recently_seen_dispatchers_are_counted(harness: Harness, store: Si
         " where process = (select max(process::text)::uuid from heartbeats)"
     )
     assert (await store.read(TENANT)).dispatchers == 1
-
-
-VOID = """
-select result from void_events($1::uuid[], pg_current_wal_insert_lsn(),
-    ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint, 1, '{}', '')
-"""
 
 
 @pytest.mark.parametrize("is_added_up", [False, True], ids=["noted", "aggregated"])

@@ -34,6 +34,7 @@ from tests.store.harness import (
     new_id,
     throttled_for,
 )
+from tests.store.queue.backlogs import add_endpoint_with_backlog, advance_time, deferrals
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, observe
 from tests.support.models.token_bucket import TokenBucket
@@ -42,29 +43,6 @@ FAILED = EndpointFeedback(responded=False)
 RESPONDED = EndpointFeedback(responded=True)
 SIGNALS = {True: BreakerSignal.RESPONDED, False: BreakerSignal.FAILED, None: BreakerSignal.INCONCLUSIVE}
 POLICY = BreakerPolicy()
-
-
-async def add_endpoint_with_backlog(
-    world: Harness, *, rate: float = 100_000, burst: int = 100_000, backlog: int = 0
-) -> UUID:
-    """Create an endpoint with the given rate limit and backlog."""
-    endpoint = await world.add_endpoint(replace(UNLIMITED, name=new_id().hex, rate_per_second=rate, burst=burst))
-    await world.enqueue(backlog, endpoint)
-    return endpoint
-
-
-async def advance_time(world: Harness, seconds: float) -> None:
-    """Simulate the passage of time by moving endpoint and delivery timestamps back."""
-    back = timedelta(seconds=seconds)
-    await world.sql(
-        "update endpoint_state set tokens_at = tokens_at - $1::interval, held_until = held_until - $1,"
-        " opened_at = opened_at - $1, cooldown_until = cooldown_until - $1, probe_until = probe_until - $1,"
-        " found_closed_at = found_closed_at - $1, past_blocks = ("
-        "  select array_agg((b.reason, b.since - $1, b.until - $1)::blocked_period) from unnest(past_blocks) b)",
-        back,
-    )
-    await world.sql("update endpoints set updated_at = updated_at - $1::interval", back)
-    await world.sql("update deliveries set due_at = due_at - $1::interval, claimed_at = claimed_at - $1", back)
 
 
 async def fail(world: Harness, *claimed: ClaimedDelivery) -> tuple[BreakerTransition, ...]:
@@ -86,14 +64,6 @@ async def trip_breaker(world: Harness, *, backlog: int = 20) -> UUID:
         BreakerTransition(endpoint, BreakerState.OPEN, 1, 30.0),
     )
     return endpoint
-
-
-async def deferrals(world: Harness) -> list[tuple[str, int]]:
-    """Return the recorded deferrals as (reason, milliseconds)."""
-    rows = await world.sql(
-        "select reason, deferred_for_ms from all_attempts where outcome_class = 'deferred' order by at"
-    )
-    return [tuple(row) for row in rows]
 
 
 # Rate limit.

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.store.harness import new_id
-from tests.store.queue.test_endpoint_limits import add_endpoint_with_backlog, advance_time, deferrals
+from tests.store.queue.backlogs import add_endpoint_with_backlog, advance_time, deferrals
 from tests.support.claiming import seconds_to_next_due
 
 TICK = 0.00001

@@ -35,6 +35,7 @@ from tests.support.certificates import issue
 from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation, add_endpoint, api, eventually, post
 from tests.support.servers.postgres import bin_dir_of, initialize_any_version, throwaway_directory
+from tests.system.backup.commands import assert_fails, keys_of, run
 from tests.system.conftest import fresh_database
 
 EVENT = b'{"type": "invoice.paid"}'
@@ -63,28 +64,10 @@ def run_documented(installation, script):
     assert result.returncode == 0, result.stdout + result.stderr
 
 
-def run(installation, *arguments):
-    result = installation.run(*map(str, arguments))
-    assert result.returncode == 0, result.stdout + result.stderr
-    return json.loads(result.stdout)
-
-
-def assert_fails(installation, *arguments):
-    result = installation.run(*map(str, arguments))
-    assert result.returncode == 1, result.stdout + result.stderr
-    assert "Traceback" not in result.stderr
-
-
 def position(service):
     response = post(service, EVENT)
     assert response.status_code == 202, response.text
     return int(response.json()["journal_pos"].partition(":")[2])
-
-
-def keys_of(installation):
-    if installation.dsn is None:
-        return {"RELAY_SECRET_KEYS_FILE": str(installation.directory / "data" / "secret-keys")}
-    return {"RELAY_SECRET_KEYS": installation.environment["RELAY_SECRET_KEYS"]}
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ from relay.store.db.database import Database
 from relay_client import inbox, outbox
 from tests.docs.tree import ROOT
 from tests.support.installation import Installation
-from tests.system.backup.test_backup_and_restore import assert_fails, keys_of, run
+from tests.system.backup.commands import assert_fails, keys_of, run
 from tests.system.conftest import fresh_database
 
 RELEASED = ROOT / "tests/released/0.2.0/database/backup.dump"

@@ -21,14 +21,11 @@ from tests.support.servers.foreign_servers import RESPONSES, foreign_server
 from tests.support.servers.nginx import proxy
 from tests.support.tools import downloaded, node
 from tests.support.typescript import modules, run, tsc
+from tests.system.clients.node import compile_for_node
 
 NPM = ("npm", "--offline")
 PROGRAMS = Path(__file__).with_name("typescript")
 CLIENT, GUIDE = "clients/typescript", "docs/guides/typescript-client.md"
-
-
-def compile_for_node(directory, *files):
-    tsc(directory, "--module", "node16", "--typeRoots", modules() / "@types", "--types", "node", *files)
 
 
 def install(source, directory):

@@ -15,7 +15,7 @@ from tests.support.installation import add_endpoint, api, eventually, kill, metr
 from tests.support.processes import children
 from tests.support.servers.stream_server import StreamServer, valkey
 from tests.support.vendors import STANDARD_PYPI, STRIPE_PYPI
-from tests.system.faults.test_broker_outage import wait_for_mode, wait_until_empty
+from tests.system.faults.broker_modes import wait_for_mode, wait_until_empty
 
 DEADLINE = 60.0
 PRIVATE = "private-4f9a1c"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 import signal
 from urllib.parse import urlsplit
 
@@ -11,34 +10,11 @@ import httpx
 import pytest
 
 from relay.extras.console.sessions import COOKIE
-from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.raw_http import request
 from tests.system.conftest import Production, SharedRelay
+from tests.system.deployment.browsing import new_browser, signed_in
 
 STOP_SECONDS = 90.0
-
-_CSRF = re.compile(r'name="csrf" value="([0-9a-f]{64})"')
-
-
-def new_browser(service: Service) -> httpx.Client:
-    """Return a client that opens a new connection for each request, so that it reaches every worker."""
-    return httpx.Client(
-        base_url=service.url,
-        verify=NO_CA_CONTEXT,
-        timeout=30.0,
-        headers={"connection": "close"},
-        follow_redirects=True,
-    )
-
-
-def signed_in(service: Service, key: str) -> httpx.Client:
-    """Return a client that has signed in with the key."""
-    browser = new_browser(service)
-    form = _CSRF.search(browser.get("/console/sign-in").text)
-    assert form
-    page = browser.post("/console/sign-in", data={"csrf": form[1], "key": key, "next": "/console/"})
-    assert (page.status_code, page.url.path) == (200, "/console/")
-    return browser
 
 
 def is_signed_in(browser: httpx.Client) -> bool:

@@ -17,7 +17,7 @@ from tests.support.later_release import migrate_to_later
 from tests.support.releases import ROOT
 from tests.support.tools import node
 from tests.support.typescript import run
-from tests.system.clients.test_typescript import compile_for_node
+from tests.system.clients.node import compile_for_node
 
 DEAD, HELD, DISABLED, ERROR, CAUSE = "later_dead", "later_held", "later_disabled", "later_error", "later_cause"
 ACTION = "later.action"

@@ -14,6 +14,7 @@ from tests.support.installation import NO_CA_CONTEXT, api, free_port
 from tests.support.servers.nginx import proxy
 from tests.support.servers.receiver import Receiver
 from tests.system.conftest import shared_installation
+from tests.system.deployment.browsing import submit
 
 PREFIX = "/team/webhooks"
 PROXIES = {
@@ -107,12 +108,6 @@ def crawl(browser, start):
                 if is_followed:
                     queue.append(target)
     return {shape for shape, _ in visited}
-
-
-def submit(browser, page, action, **fields):
-    form = re.search(rf'action="([^"]*{action})".*?name="csrf" value="(\w+)"', page.text, re.DOTALL)
-    origin = f"http://{page.url.netloc.decode()}"
-    return browser.post(origin + form[1], data={"csrf": form[2], **fields}, headers={"origin": origin})
 
 
 @pytest.mark.slow

@@ -17,7 +17,7 @@ from relay.store.db.migrate import migrate, migrations
 from tests.cli.conftest import Shell, only_line
 from tests.extras.svix.api.harness import Server
 from tests.released.database.vendors import ingest_path, sign
-from tests.store.db.test_fence_hold import migrate_until
+from tests.store.db.migrating import migrate_until
 from tests.support.gates import gate
 from tests.support.installation import add_endpoint, api, eventually, kill
 from tests.support.releases import PREVIOUS, RELEASES, ROOT, THIS_RELEASE, ReleasedCode

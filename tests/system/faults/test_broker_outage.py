@@ -22,16 +22,15 @@ from tests.support.installation import (
     eventually,
     free_port,
     kill,
-    metrics,
     wait_for_new_worker,
 )
 from tests.support.producer import Producer, numbered_events
 from tests.support.servers.receiver import Receiver
 from tests.support.servers.stream_server import StreamServer, valkey
 from tests.system.conftest import SharedRelay
+from tests.system.faults.broker_modes import DEADLINE, wait_for_mode, wait_until_empty
 
 EVENTS = 6_000
-DEADLINE = 120.0
 
 FAST_SWEEP = {"broker_sweep_secs": "2", "poll_secs": "0.5"}
 
@@ -49,27 +48,6 @@ def fleet(installation: Installation, broker: StreamServer) -> Installation:
     installation.environment |= {f"RELAY_{key.upper()}": value for key, value in FAST_SWEEP.items()}
     installation.environment["RELAY_BROKER_URL"] = broker.url
     return installation
-
-
-async def wait_for_mode(dispatcher: Service, mode: int) -> None:
-    """Wait until a dispatcher uses the broker (mode 1) or polls (mode 0)."""
-
-    async def is_in_mode() -> bool:
-        return metrics(dispatcher)["relay_broker_mode"] == mode
-
-    await eventually(is_in_mode, DEADLINE, f"{dispatcher} is in mode {mode}")
-
-
-async def wait_until_empty(broker: StreamServer) -> None:
-    """Wait until the stream and its pending list are empty."""
-
-    async def is_empty() -> bool:
-        if not broker.client.exists(DEFAULT_STREAM):
-            return False
-        groups = broker.client.xinfo_groups(DEFAULT_STREAM)
-        return not broker.client.xlen(DEFAULT_STREAM) and not sum(group["pending"] for group in groups)
-
-    await eventually(is_empty, DEADLINE, "the stream and its pending list are empty")
 
 
 def readiness(dispatcher: Service) -> tuple[int, str]:

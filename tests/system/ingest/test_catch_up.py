@@ -21,30 +21,16 @@ from tests.support import systemd_units
 from tests.support.doc_blocks import block
 from tests.support.installation import RELAY, eventually
 from tests.support.seccomp import filtered
-from tests.support.servers.github import APP, APP_ID, ORG, REPO, TOKEN, GitHubStub
-from tests.support.vendor_requests import source_fields
+from tests.support.servers.github import APP, APP_ID, ORG, REPO, TOKEN
+from tests.system.ingest.github_source import github, source
 from tests.system.ingest.vendor_installation import DEADLINE, add_endpoint, client, new_key, running
 
-__all__ = ["client", "running"]
+__all__ = ["client", "github", "running", "source"]
 
 COMMAND = block("docs/guides/vendor-webhooks.md", "relay sources catch-up").text.strip()
 AFTER_RESTORE = block("docs/operations/backup.md", "relay sources catch-up").text
 FOR_ORG = "relay sources catch-up code --org acme --token-file github-token"
 FOR_APP = f"relay sources catch-up code --app-id {APP_ID} --key-file app.pem"
-
-
-@pytest.fixture
-def github():
-    with GitHubStub() as stub:
-        yield stub
-
-
-@pytest.fixture
-def source(client, github, receiver):
-    fields = {"name": "code", "forward_to": receiver.url(), **source_fields("github")}
-    created = client.post("/v1/sources", json=fields).raise_for_status().json()
-    github.hooks[REPO] = created["ingest_url"]
-    return created
 
 
 @pytest.fixture

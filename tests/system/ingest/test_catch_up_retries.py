@@ -15,7 +15,8 @@ from relay.extras.catch_up.run import CatchUp
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.servers.github import REPO, TOKEN
 from tests.support.servers.scripted_server import OK, Peer, ScriptedServer, responding
-from tests.system.ingest.test_catch_up import client, github, running, source
+from tests.system.ingest.github_source import github, source
+from tests.system.ingest.vendor_installation import client, running
 
 __all__ = ["client", "github", "running", "source"]
 

@@ -23,7 +23,7 @@ from relay.portability.processes import list_processes
 from tests.support.installation import LOOPBACK, Installation, Service, api, free_port
 from tests.support.vendor_requests import signed_request, source_fields
 from tests.system.conftest import LONG_TIMEOUTS, managed
-from tests.system.deployment.test_console import signed_in
+from tests.system.deployment.browsing import signed_in
 from tests.system.ingest.vendor_installation import ALL_TYPES, SCRIPT, add_endpoint, new_key
 
 pytestmark = [

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.installation import api
 from tests.support.vendor_requests import SignedRequest
-from tests.system.ingest.test_vendor_libraries import DEADLINE, library_verifies
+from tests.system.ingest.libraries import DEADLINE, library_verifies
 
 FORMATS = {
     "shopify": {"header": "X-Shopify-Hmac-Sha256", "encoding": "base64"},

@@ -8,7 +8,7 @@ import pytest
 from relay.store.encryption.vault import new_key
 from tests.cli.conftest import Shell
 from tests.support.installation import UNLIMITED, api, eventually
-from tests.system.ingest.test_handlers import DEADLINE, call, connect, echo, resend
+from tests.system.ingest.echo_handler import DEADLINE, call, connect, echo, resend
 
 __all__ = ["call", "echo"]
 

@@ -1,9 +1,6 @@
 """The vendors' own libraries agree with a real gateway, and accept the requests that handlers get."""
 
 import json
-import os
-import subprocess
-import sys
 import time
 from dataclasses import replace
 from uuid import UUID, uuid4
@@ -11,10 +8,9 @@ from uuid import UUID, uuid4
 import pytest
 
 from relay.domain.auth.secret import Secret
-from tests.domain.vendors.test_signing import INGEST, Stored
+from tests.domain.vendors.stored import INGEST, Stored
 from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
 from tests.support.installation import UNLIMITED, api
-from tests.support.tools import downloaded, node
 from tests.support.vendor_requests import (
     JSON,
     SAMPLE_TYPES,
@@ -23,19 +19,11 @@ from tests.support.vendor_requests import (
     source_fields,
     vendor_secret,
 )
-from tests.support.vendors import PROGRAMS
 from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, shared_installation
+from tests.system.ingest.libraries import DEADLINE, HANDLER_LIBRARIES, LARGE_LIBRARIES, library_verifies
 from tests.system.ingest.vendor_installation import ALL_TYPES
-from tests.transports.http.test_handler import build, headers_of
+from tests.transports.http.handler_requests import build, headers_of
 
-DEADLINE = 120.0
-
-HANDLER_LIBRARIES = (
-    *("discord", "easypost", "elevenlabs", "gocardless", "hubspot", "line", "lithic", "mux", "openai", "razorpay"),
-    *("replicate", "square", "telnyx", "workos"),
-)
-NPM_LIBRARIES = {"octokit", "linear", "zoom", *HANDLER_LIBRARIES}
-LARGE_LIBRARIES = ("linear", "paddle", "sendgrid", "shopify", "slack", "twilio", "zoom")
 CHECKS_AGE = {"gitlab", "paddle", "slack", "standard", "stripe"}
 TWILIO_SHA256 = {"x-twilio-webhooks-signature-settings": "key=shared,algorithm=HMAC_SHA256"}
 
@@ -82,26 +70,6 @@ def post_all(gateway, requests):
 
 def types_and_bodies(receiver):
     return sorted((dict(arrival.headers)["relay-event-type"], arrival.body) for arrival in receiver.received())
-
-
-def library_verifies(library, secret, requests):
-    kinds = dict.fromkeys(LARGE_LIBRARIES, "vendors") | dict.fromkeys(HANDLER_LIBRARIES, "handlers")
-    directory = downloaded(kinds.get(library, "npm"))
-    command = [sys.executable, PROGRAMS / "verify.py"]
-    if library in NPM_LIBRARIES:
-        command = [node(), "--input-type=module", "--eval", (PROGRAMS / "verify.mjs").read_text()]
-    result = subprocess.run(
-        [*command, library],
-        input=json.dumps([vars(request) | {"secret": secret, "body": request.body.decode()} for request in requests]),
-        cwd=directory,
-        env=os.environ | {"PYTHONPATH": str(directory)},
-        capture_output=True,
-        text=True,
-        timeout=DEADLINE,
-        check=False,
-    )
-    assert result.returncode == 0, result.stderr
-    return json.loads(result.stdout)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import shlex
 import pytest
 
 from tests.support.installation import LOOPBACK, api, eventually, free_port
-from tests.system.deployment.test_public_url import submit
+from tests.system.deployment.browsing import submit
 
 EVENTS, DEADLINE = 1000, 90.0
 

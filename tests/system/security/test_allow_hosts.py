@@ -7,7 +7,7 @@ import pytest
 from tests.support.installation import add_endpoint, api, eventually, post
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
 from tests.support.vendor_requests import signed_request
-from tests.system.security.test_forbidden_addresses import DEADLINE
+from tests.system.security.strict import DEADLINE
 
 SETTING = "RELAY_EGRESS_ALLOW_HOSTS"
 

@@ -15,7 +15,6 @@ import pytest
 
 from tests.support.forbidden import SPELLINGS, ConnectionTrap, own_address
 from tests.support.installation import (
-    UNRESOLVABLE_HOST,
     Installation,
     Service,
     add_endpoint,
@@ -27,14 +26,7 @@ from tests.support.installation import (
 )
 from tests.support.network import OWN_ADDRESS
 from tests.system.conftest import shared_installation
-
-DEADLINE = 60.0
-STRICT = {
-    "RELAY_ALLOW_PRIVATE_ENDPOINTS": "false",
-    "RELAY_REQUIRE_HTTPS": "false",
-    "RELAY_ALLOWED_PORTS": "*",
-}
-PLACEHOLDER_URL = f"http://{UNRESOLVABLE_HOST}/hook"
+from tests.system.security.strict import DEADLINE, PLACEHOLDER_URL, STRICT, endpoint_uuid
 
 DELIVERIES = """
     select d.status::text, d.dead_reason::text, d.generation, d.attempts,
@@ -114,10 +106,6 @@ class StrictRelay:
             for name, value in wait_for_blocked_count
             if name.startswith("dlq_inflow_total{") and '"refused"' in name
         )
-
-
-def endpoint_uuid(endpoint: str) -> str:
-    return endpoint.removeprefix("ep_")
 
 
 @pytest.fixture(scope="module")

@@ -10,7 +10,7 @@ from relay.domain.egress.policy import EgressPolicy, check_address
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, free_port, post
 from tests.support.network import OWN_ADDRESS
 from tests.support.servers.receiver import Receiver
-from tests.system.security.test_forbidden_addresses import PLACEHOLDER_URL, STRICT, endpoint_uuid
+from tests.system.security.strict import PLACEHOLDER_URL, STRICT, endpoint_uuid
 
 pytestmark = pytest.mark.slow
 

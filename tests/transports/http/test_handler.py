@@ -3,7 +3,6 @@
 import hashlib
 import time
 from base64 import b64encode
-from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -14,36 +13,14 @@ from relay.domain.delivery.request import SendResult
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.signing import CannotSign, SigningSource
+from relay.domain.vendors.signing import CannotSign
 from relay.transports.http.handler import redact_echo
-from relay.transports.http.request import prepare
 from tests.domain.vendors.sending import NOW, send
-from tests.domain.vendors.test_signing import HANDLER, INGEST, LATER, Stored
-from tests.support.deliveries import changed
+from tests.domain.vendors.stored import INGEST, LATER, Stored
 from tests.support.every_vendor import EVENT_ID, secret_of, vendor_request
 from tests.support.vendor_requests import SignedRequest
-from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY
-
-
-def build(stored, *, now=NOW, origin="shop", source=(), **fields):
-    vendor = replace(SigningSource("shop", stored.options, stored.secret and Secret(stored.secret)), **dict(source))
-    destination = changed(DESTINATION, **{"url": HANDLER, "headers": (), "vendor": vendor} | fields)
-    claimed = CLAIMED._replace(
-        source=origin,
-        forwarded=stored.forwarded,
-        payload=stored.event.payload,
-        payload_sha256=hashlib.sha256(stored.event.payload).digest(),
-        content_type=stored.request.headers["content-type"],
-    )
-    return prepare(destination, user_agent="Relay/1", timeout_seconds=1).request(
-        claimed, timestamp=now, entropy=ENTROPY
-    )
-
-
-def headers_of(request):
-    headers = {name.lower(): value for name, value in request.headers}
-    assert len(headers) == len(request.headers)
-    return headers
+from tests.transports.http.handler_requests import build, headers_of
+from tests.transports.samples import CLAIMED, DESTINATION
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)

@@ -9,8 +9,8 @@ import pytest
 from tests.cli.conftest import Shell
 from tests.support.doc_blocks import block
 from tests.support.servers.receiver import Receiver
+from tests.web.downloads import failing_download
 from tests.web.server.serving import served
-from tests.web.test_downloads import failing_download
 
 
 @pytest.mark.slow

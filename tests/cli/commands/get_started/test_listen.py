@@ -19,9 +19,12 @@ from relay.api_client import ApiClient
 from relay.cli.api.forwarding import MAX_BODY_BYTES, receipts_since
 from relay.command_errors import CommandFailed
 from relay_client import verify
+from tests.cli.commands.get_started.listening import handler, listen, records
 from tests.cli.conftest import only_line
 from tests.support.installation import RELAY, START_SECONDS, Service, eventually
 from tests.support.servers.scripted_server import OK, ScriptedServer, responding
+
+__all__ = ["handler"]
 
 
 @pytest.fixture
@@ -32,12 +35,6 @@ def event_type():
 @pytest.fixture
 def send(shell, event_type):
     return lambda name=event_type: shell.run_json("send", name)["receipt_id"]
-
-
-@pytest.fixture
-def handler():
-    with ScriptedServer(responding(OK)) as server:
-        yield server
 
 
 @pytest.fixture
@@ -53,14 +50,6 @@ def add_endpoint(relay, event_type):
         yield add
         for each in added:
             client.delete(f"/v1/endpoints/{each}").raise_for_status()
-
-
-def listen(shell, server, receipt, *options, stdin=b""):
-    return shell.run("listen", "--forward-to", server.url(), "--receipt", receipt, *options, stdin=stdin)
-
-
-def records(done):
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def failing(body, length=None):

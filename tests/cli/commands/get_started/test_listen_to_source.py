@@ -7,8 +7,8 @@ from base64 import b64encode
 import pytest
 import stripe
 
-from tests.cli.commands.get_started.test_listen import handler, listen, records
-from tests.cli.commands.resources.test_vendor_sources import URL, shell, sources
+from tests.cli.commands.get_started.listening import handler, listen, records
+from tests.cli.commands.resources.source_commands import URL, shell, sources
 from tests.cli.conftest import Shell
 from tests.support.installation import START_SECONDS, Service
 

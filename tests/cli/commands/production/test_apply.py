@@ -5,12 +5,11 @@ import json
 import pytest
 
 from relay.extras.config_files.size import SPLIT_ADVICE
-from tests.cli.conftest import Shell
+from tests.cli.commands.production.organizations import SECRETS, new_organization
 from tests.support.doc_blocks import block
 from tests.support.installation import Installation
 
 GUIDE = "docs/guides/config-in-git.md"
-SECRETS = {"LEDGER_SECRET": "whsec_" + "QUJD" * 8, "LEDGER_TOKEN": "hunter"}
 EXPORTED_SECRETS = {
     "ENDPOINT_LEDGER_HEADERS_AUTHORIZATION": "Bearer hunter",
     "ENDPOINT_ON_CALL_SECRET": "123456:hunter" + "A" * 29,
@@ -42,11 +41,6 @@ components:
   requestBodies:
     Order: {content: {application/json: {examples: {one: {value: {total: 2.50}}}}}}
 """
-
-
-def new_organization(service):
-    tenant = Shell(RELAY_URL=service.url).run_json("admin", "tenants", "create", "Acme", "--kind", "organization")
-    return Shell(RELAY_URL=service.url, RELAY_TENANT=tenant["id"], **SECRETS)
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests.cli.commands.production.test_apply import new_organization
+from tests.cli.commands.production.organizations import new_organization
 from tests.cli.commands.resources.receiver import receiver_url
 from tests.cli.conftest import Shell, only_line
 from tests.cli.scripted_api import DROP_RESPONSE, scripted

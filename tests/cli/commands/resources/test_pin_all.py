@@ -2,7 +2,7 @@
 
 from relay.wording.examples import OTHER_VERSION
 from tests.cli.commands.resources.organization import ALL, acme, operator
-from tests.services.endpoints.test_default_channels import GITHUB, HANDLERS
+from tests.services.endpoints.samples import GITHUB, HANDLERS
 from tests.services.endpoints.versioned_events import NEW, OLD
 from tests.services.preview.support import LARGE
 from tests.system.guide_environment import until

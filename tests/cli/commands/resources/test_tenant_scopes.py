@@ -9,7 +9,7 @@ from relay.cli.input.tenant import Reach, reach_of
 from relay.cli.main import relay as root
 from tests.cli.commands.resources.organization import Organization, operator
 from tests.cli.conftest import Shell
-from tests.cli.output.test_suggestions import all_commands
+from tests.cli.output.samples import all_commands
 from tests.support.tenant_scopes import DECLARED
 
 __all__ = ["operator"]

@@ -2,7 +2,6 @@
 
 import hmac
 import json
-from contextlib import closing
 
 import asyncpg
 import httpx
@@ -13,24 +12,12 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from relay.domain import ids
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import Status
+from tests.cli.commands.resources.source_commands import URL, shell, sources
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.support.doc_blocks import block
-from tests.support.installation import Installation, eventually
+from tests.support.installation import eventually
 
-URL = "http://127.0.0.1:9/hook"
-
-
-@pytest.fixture(scope="module")
-def shell(tmp_path_factory, shared_dsn):
-    """Use a separate gateway, because a source needs a key, and a key ends anonymous access."""
-    settings = {"RELAY_SECRET_KEYS": EXAMPLE_KEY}
-    key = Shell(DATABASE_URL=shared_dsn, **settings).run_json("keys", "create", "--local", "--scope", "admin")
-    with closing(Installation(tmp_path_factory.mktemp("vendors"), shared_dsn, settings)) as installation:
-        yield Shell(RELAY_URL=installation.gateway().url, RELAY_API_KEY=key["secret"])
-
-
-def sources(shell, arguments, stdin=b""):
-    return shell.run_json("sources", *arguments.split(), stdin=stdin)
+__all__ = ["shell"]
 
 
 def post(source, secret, body=b"{}"):

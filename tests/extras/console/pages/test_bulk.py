@@ -6,7 +6,6 @@ import os
 import re
 from html import unescape
 from pathlib import Path
-from urllib.parse import urlencode
 
 import pytest
 
@@ -15,17 +14,22 @@ from relay.store.dead_letters.jobs import BulkSteps
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.jobs.steps import StepFailed
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
+from tests.extras.console.pages.dead_letters import (
+    FORM,
+    PATH,
+    REDRIVE,
+    create_dead_letters,
+    dead_letter_pending,
+    form,
+    get_page,
+    start,
+)
 from tests.extras.console.pages.event_list import HOSTILE, listed
-from tests.extras.console.pages.test_dead_letters import PATH, dead_letter_pending
 from tests.services.resending.recoveries import outage
 from tests.support.organizations import create_organization
 from tests.support.volumes import simulated_volume
 
-REDRIVE = f"{PATH}/redrive"
 DISCARD = f"{PATH}/discard"
-
-_FIELD = re.compile(r'<input type="hidden" name="([^"]*)" value="([^"]*)">')
-_FORM = re.compile(r'<form method="post" action="/console/dead-letters/\w+".*?</form>', re.DOTALL)
 
 
 @pytest.fixture
@@ -43,27 +47,8 @@ def progress(page: Page) -> tuple[str, int]:
     return state, int(done)
 
 
-def form(page: Page) -> dict[str, str]:
-    """Return the fields of the form for the next step, as a browser would submit them."""
-    found = _FORM.search(page.markup)
-    assert found, page.text
-    return {name: unescape(value) for name, value in _FIELD.findall(found[0]) if name != "csrf"}
-
-
 def can_continue(page: Page) -> bool:
-    return _FORM.search(page.markup) is not None
-
-
-async def get_page(browser: Browser, path: str = REDRIVE, **fields: str) -> Page:
-    return await browser.get(f"{path}?{urlencode(fields)}")
-
-
-async def create_dead_letters(harness: ConsoleHarness, count: int, *names: str) -> None:
-    """Create an endpoint for each name, with `count` dead letters each."""
-    for name in names or ("ledger",):
-        await harness.relay.create(name=name)
-    await harness.relay.post_batch(count)
-    await dead_letter_pending(harness)
+    return FORM.search(page.markup) is not None
 
 
 async def statuses(harness: ConsoleHarness) -> dict[str, int]:
@@ -73,11 +58,6 @@ async def statuses(harness: ConsoleHarness) -> dict[str, int]:
 
 async def generations(harness: ConsoleHarness) -> set[int]:
     return {row[0] for row in await harness.relay.sql("select distinct generation from deliveries")}
-
-
-async def start(browser: Browser, path: str = REDRIVE, **filters: str) -> str:
-    """Confirm a bulk action, and return the URL of its job."""
-    return (await browser.post(path, {**form(await get_page(browser, path, **filters)), "sure": "yes"})).location
 
 
 async def step(harness: ConsoleHarness) -> bool:

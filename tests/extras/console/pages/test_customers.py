@@ -6,7 +6,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.services.customers.test_customer_signals import fail_all
+from tests.services.customers.signals import fail_all
 from tests.support.organizations import create_organization
 
 TENANTS = "/console/settings/tenants"

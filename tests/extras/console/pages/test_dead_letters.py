@@ -11,24 +11,13 @@ import pytest
 
 from relay.store.dead_letters.listing import DeadLetters
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
+from tests.extras.console.pages.dead_letters import PATH, dead_letter_pending
 from tests.extras.console.pages.event_list import HOSTILE, listed, page_links
 
-PATH = "/console/dead-letters"
 GROUPS = f"{PATH}?by=endpoint"
-DEAD_LETTER_SQL = (
-    "update deliveries set status = 'dead', dead_at = now(), attempts = 3, dead_reason = $1::text::dead_reason"
-    " where status = 'pending' and ($2::text is null or endpoint_id in (select id from endpoints where name = $2))"
-)
 
 _ROW = re.compile(r"<tr>\s*<th scope=\"row\"[^>]*>(.*?)</tr>", re.DOTALL)
 _TAG = re.compile(r"<[^>]*>")
-
-
-async def dead_letter_pending(
-    harness: ConsoleHarness, reason: str = "exhausted", *, consumer: str | None = None
-) -> None:
-    """Move pending deliveries to the dead-letter queue."""
-    await harness.relay.sql(DEAD_LETTER_SQL, reason, consumer)
 
 
 async def get_page(browser: Browser, **fields: str) -> Page:

@@ -11,8 +11,8 @@ from relay.extras.ui.transformations import TEMPLATES
 from relay.transports.registry import DRIVERS
 from tests.extras.console.harness import Browser, ConsoleHarness
 from tests.extras.console.pages.endpoint_forms import NEW, PATH, URL, edit, form_fields, get_endpoint, only_endpoint
+from tests.services.endpoints.editing import destination
 from tests.services.endpoints.queue_endpoints import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
-from tests.services.endpoints.test_endpoints import destination
 from tests.support.certificates import ClientCA
 from tests.support.servers.pubsub import key_file, key_fragment
 

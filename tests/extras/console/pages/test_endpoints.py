@@ -13,7 +13,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.console.pages.endpoints import routes as endpoints_page
 from relay.store.queue.ordering import OrderingStore
 from tests.extras.console.harness import Browser, ConsoleHarness, Page
-from tests.services.customers.test_customer_signals import fail_all
+from tests.services.customers.signals import fail_all
 from tests.support.failing import exhaust
 from tests.support.organizations import create_organization
 

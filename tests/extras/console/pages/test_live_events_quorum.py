@@ -14,7 +14,7 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
 from tests.extras.console.harness import ConsoleHarness
-from tests.extras.console.pages.test_live_events import open_stream
+from tests.extras.console.pages.streams import open_stream
 from tests.gateway.api.harness import DEADLINE, Harness
 from tests.store.harness import event
 from tests.support.runtime import real_runtime

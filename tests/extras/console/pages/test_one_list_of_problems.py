@@ -15,7 +15,7 @@ from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.redaction import OutputRedactor
 from tests.extras.notices.fortnight.terminal import quoted_commands, run_command
 from tests.gateway.api.harness import DEADLINE
-from tests.services.resending.test_skipped_counts import run_jobs
+from tests.services.resending.jobs import run_jobs
 from tests.services.signals.doctor import doctor, local_doctor
 from tests.support.asgi import served
 from tests.support.credentials import bearer

@@ -12,7 +12,7 @@ from relay.cli.output.signals import follow_signals
 from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.summary import ProblemReader
 from tests.extras.notices.team import Team
-from tests.services.catalog.test_failing_producers import require_numbers, violate
+from tests.services.catalog.violations import require_numbers, violate
 from tests.services.signals.doctor import doctor, levels, local_doctor
 from tests.services.sources.management import create_source
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once

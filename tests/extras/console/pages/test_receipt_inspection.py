@@ -1,7 +1,5 @@
 """Test an event's attempts, its side panel, and resending it."""
 
-import re
-from html import unescape
 from urllib.parse import urlencode
 
 import pytest
@@ -11,7 +9,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.console.feeds import Feeds, ended_stream
 from relay.extras.ui import wording
 from tests.extras.console.pages.endpoint_forms import form_fields
-from tests.extras.console.pages.test_receipts import dead_event, partly_dead_event, path, pending_event, why
+from tests.extras.console.pages.receipts import dead_event, partly_dead_event, path, pending_event, resend_form, why
 from tests.services.scheduling.waiting import replace
 
 
@@ -51,14 +49,6 @@ async def test_receipt_shows_masked_headers_and_curl(harness, browser):
     assert accepted["event_id"] in page.values("title")
     assert "ledger" in (await browser.get("/console/endpoints?search=edg")).text
     assert (await browser.get("/console/endpoints?search=other")).is_empty
-
-
-def resend_form(page):
-    """Return the URL and the fields of the form that resends an event."""
-    url, inputs = re.search(
-        r'<form method="post" action="([^"]*/redrive[^"]*)">(.*?)</form>', page.markup, re.DOTALL
-    ).groups()
-    return unescape(url), {name: unescape(value) for name, value in re.findall(r'name="(\w+)" value="([^"]*)"', inputs)}
 
 
 async def test_live_page_shares_no_data_between_keys_with_different_scopes(harness, monkeypatch):

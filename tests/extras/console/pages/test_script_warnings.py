@@ -1,6 +1,6 @@
 """Warnings in the transformation editor."""
 
-from tests.extras.console.pages.test_transformations import Editor
+from tests.extras.console.pages.script_editor import Editor
 
 CODE = "handler = (w) => ({payload: (5).toLocaleString('en', {style: 'currency', currency: w.payload.currency})})"
 

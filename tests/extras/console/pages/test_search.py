@@ -12,7 +12,7 @@ from relay.domain.svix import ids as svix_ids
 from relay.extras.console.links import tenant_url
 from relay.extras.console.pages.events.listing import PAGE_SIZE
 from tests.extras.console.pages.event_list import listed
-from tests.extras.console.pages.test_live_events import live_url, open_stream
+from tests.extras.console.pages.streams import live_url, open_stream
 from tests.support.organizations import Organization, create_organization
 
 

@@ -8,24 +8,10 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.ui.transformations import TEMPLATES
 from tests.extras.console.pages.endpoint_forms import edit, form_fields
+from tests.extras.console.pages.script_editor import CODE, Editor
 from tests.support.questions import answer_to
 
-CODE = "function handler(w) {\n  console.log(w.env.team);\n  w.payload = w.payload.data.user.name;\n  return w;\n}"
-DRAFT = {"code": CODE.replace("\n", "\r\n"), "variables": '{"team": "ops"}', "enabled": "on"}
 ORDER = {"id": 2**53 + 1, "amount": 100, "users": [{"email": "a@example.com", "name": None}]}
-
-
-class Editor:
-    def __init__(self, relay, browser, endpoint_id):
-        self.relay, self.browser, self.path = relay, browser, f"endpoints/{endpoint_id}"
-
-    async def submit(self, page=None, **fields):
-        url = f"/console/{self.path}/transformation"
-        page = page or await self.browser.get(url)
-        return await self.browser.post(url, form_fields(page) | DRAFT | fields)
-
-    async def saved(self):
-        return (await self.relay.get(f"/v1/{self.path}")).json()["transformation"]
 
 
 def output(page):

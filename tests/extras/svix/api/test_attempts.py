@@ -7,11 +7,8 @@ import pytest
 
 from tests.extras.svix.api.deliveries import change_natively, eventually
 from tests.extras.svix.api.harness import DEADLINE, error_of
+from tests.extras.svix.api.resources import add_endpoint
 from tests.support.servers.scripted_server import ScriptedServer
-
-
-def add_endpoint(api, url, uid, **fields):
-    return api.post("/app/ada/endpoint", json={"url": url, "uid": uid, **fields}).raise_for_status().json()["id"]
 
 
 def post(api, event_id, **fields):

@@ -5,8 +5,7 @@ from hashlib import sha256
 import pytest
 
 from tests.extras.svix.api.harness import DEADLINE
-from tests.extras.svix.api.test_attempts import add_endpoint
-from tests.extras.svix.api.test_messages import MESSAGE, post
+from tests.extras.svix.api.resources import MESSAGE, add_endpoint, post
 from tests.support.installation import eventually
 
 pytestmark = pytest.mark.usefixtures("app")

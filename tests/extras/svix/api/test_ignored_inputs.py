@@ -5,7 +5,7 @@ from dataclasses import fields
 
 from tests.docs.tree import ROOT
 from tests.extras.svix.api.harness import load_sdk
-from tests.gateway.api.test_ignored_inputs import UNSATISFIABLE
+from tests.gateway.api.unsatisfiable import UNSATISFIABLE
 
 MESSAGE = {"eventType": "invoice.paid", "payload": {}, "eventId": "first"}
 OPTIONS = {

@@ -5,12 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.extras.svix.api.harness import DEADLINE, error_of
-
-MESSAGE = {"eventType": "invoice.paid", "payload": {"total": 5}}
-
-
-def post(api, key=None, app="ada", **fields):
-    return api.post(f"/app/{app}/msg", json=MESSAGE | fields, headers={"idempotency-key": key} if key else {})
+from tests.extras.svix.api.resources import MESSAGE, post
 
 
 def listed(api, **parameters):

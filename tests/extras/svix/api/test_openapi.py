@@ -5,7 +5,7 @@ import pytest
 
 from relay.extras.svix.api.resources import ROUTES
 from relay.extras.svix.api.resources.attempts import Status
-from tests.extras.svix.api.test_isolation import hook_url, owner
+from tests.extras.svix.api.owners import hook_url, owner
 
 __all__ = ["hook_url", "owner"]
 

@@ -10,7 +10,7 @@ from relay.web.middleware import route_by_prefix
 from relay.web.public_url import PublicUrlMiddleware
 from tests.extras.console.harness import ConsoleHarness
 from tests.gateway.api.harness import JSON, MAX_BODY_BYTES
-from tests.gateway.api.scopes.test_every_route import PROTECTED
+from tests.gateway.api.scopes.routes import PROTECTED
 from tests.support.asgi import call
 from tests.support.credentials import bearer
 

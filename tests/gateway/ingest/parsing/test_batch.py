@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from relay.gateway.ingest.parsing.batch import MAX_EVENTS, BatchEvent, parse_batch
 from relay.web.problems import ErrorCode, Problem, ProblemError
-from tests.gateway.ingest.parsing.test_payload import any_text, ignore_integer, json_values
+from tests.gateway.ingest.parsing.strategies import any_text, ignore_integer, json_values
 
 NOW = datetime(2026, 11, 30, tzinfo=UTC)
 LIMIT = 1000

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from relay.domain.events.unicode import replace_lone_surrogates
 from relay.gateway.ingest.parsing.payload import read_event_type
 from relay.web.problems import ErrorCode, ProblemError
+from tests.gateway.ingest.parsing.strategies import any_text, ignore_integer, json_values
 
 ACCEPTED = {
     "a number beyond float range": b'{"type":"a","x":1e400}',
@@ -136,11 +137,6 @@ def test_last_duplicate_type_wins(members: list[tuple[bytes, bytes]]) -> None:
     assert code_of(raised) is (ErrorCode.MALFORMED if is_text else ErrorCode.TYPE_MISSING)
 
 
-def ignore_integer(_: str) -> int:
-    """Skip integer conversion, which Python rejects for thousands of digits. An integer is never a valid type."""
-    return 0
-
-
 def test_json_after_non_string_type_is_still_validated() -> None:
     with pytest.raises(ProblemError) as raised:
         read_event_type({}, b'{"type":5,"x":NaN}')
@@ -170,14 +166,6 @@ def test_invalid_type_header_is_rejected(value: bytes, code: ErrorCode) -> None:
 def test_megabyte_of_backslashes_is_parsed() -> None:
     payload = b'{"type":"a","x":"' + b"\\\\" * 500_000 + b'\\ud800"}'
     assert read_event_type({}, payload) == "a"
-
-
-any_text = st.text(st.characters(exclude_categories=()))
-json_values = st.recursive(
-    st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False, allow_infinity=False) | any_text,
-    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(any_text, inner, max_size=3),
-    max_leaves=10,
-)
 
 
 @given(st.dictionaries(any_text, json_values, max_size=5))

@@ -8,7 +8,7 @@ from relay.domain.ids import EPOCH
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.providers import PROVIDERS
 from relay.gateway.ingest.vendors.responses import last_rejection, rejection_problem
-from tests.domain.auth.test_vendor_sources import SOURCE
+from tests.domain.auth.samples import SOURCE
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from tests.gateway.ingest.harness import event
 from tests.gateway.ingest.vendors.sender import Vendor
 from tests.support.credentials import bearer
 from tests.support.raw_http import request
-from tests.web.server.test_anonymous import assert_shed, limited
+from tests.web.server.anonymous import assert_shed, limited
 
 BODY = bytes(2048)
 
