@@ -172,7 +172,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "event_failed_schema": ("warning", "A producer's event was rejected by its schema. At most one a minute."),
     "producer_errors_not_recorded": (
         "warning",
-        "Some schema failures or missing channels went uncounted: a write failed, or too many producers had errors.",
+        "Some of the producers' errors went uncounted: a write failed, or too many producers had errors.",
     ),
     "event_without_channels": (
         "warning",
@@ -202,6 +202,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     ),
     "connection_not_made": ("debug", "A client disconnected or failed the TLS handshake before its request."),
     "connections_cut_off": ("error", "The drain timeout passed with `count` connections still open."),
+    "client_certificate_rejected": (
+        "warning",
+        "A TLS handshake failed because of the client's certificate. At most one a minute from each worker.",
+    ),
     "connections_not_accepted": ("error", "The system has no file descriptors or memory for new connections."),
     "vendor_request_dropped": (
         "warning",

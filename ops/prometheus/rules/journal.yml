@@ -88,6 +88,15 @@ groups:
           description: An ingest URL returned an error in the last hour. The event is lost unless the vendor resends it.
           runbook: docs/operations.md#relayvendoreventsrejected
 
+      - alert: RelayClientCertificateRejected
+        expr: sum by (installation) (increase(gateway_rejects_total{reason="certificate"}[15m])) >= 5
+        labels:
+          severity: warn
+        annotations:
+          summary: Client certificates fail verification
+          description: A producer may be locked out. The log event `client_certificate_rejected` has its address.
+          runbook: docs/operations.md#relayclientcertificaterejected
+
       - alert: RelayQuorumMissing
         expr: sum by (installation) (rate(journal_quorum_failures_total[1m])) > 0
         for: 1m

@@ -230,6 +230,31 @@ tests:
         eval_time: 70m
         exp_alerts: []
 
+  - name: one client certificate is rejected, and later a producer keeps trying an expired one
+    interval: 1m
+    input_series:
+      - series: 'gateway_rejects_total{job="relay-gateway", instance="g:8080", installation="compose", reason="certificate"}'
+        values: '0x5 1x24 1+1x10 11x30'
+      - series: 'gateway_rejects_total{job="relay-gateway", instance="g:8080", installation="compose", reason="credential"}'
+        values: '0+10x70'
+    alert_rule_test:
+      - alertname: RelayClientCertificateRejected
+        eval_time: 10m
+        exp_alerts: []
+      - alertname: RelayClientCertificateRejected
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels:
+              severity: warn
+              installation: compose
+            exp_annotations:
+              summary: "Client certificates fail verification"
+              description: "A producer may be locked out. The log event `client_certificate_rejected` has its address."
+              runbook: "docs/operations.md#relayclientcertificaterejected"
+      - alertname: RelayClientCertificateRejected
+        eval_time: 60m
+        exp_alerts: []
+
   - name: there are no gateway metrics
     interval: 15s
     input_series:

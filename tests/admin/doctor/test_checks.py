@@ -465,6 +465,19 @@ def test_mismatched_certificate_and_key_give_readable_error(tmp_path: Path) -> N
     }
 
 
+@pytest.mark.parametrize(
+    ("begins", "ends", "level"),
+    [(-82, 8, Level.OK), (-85, 5, Level.WARNING), (-90, -1, Level.FAULT), (1, 90, Level.FAULT)],
+)
+def test_the_gateways_own_certificate_has_its_dates_checked(
+    tmp_path: Path, begins: int, ends: int, level: Level
+) -> None:
+    own = certificates.ClientCA(tmp_path).issue("localhost", begins=timedelta(days=begins), ends=timedelta(days=ends))
+    settings = read({"RELAY_TLS_CERT": str(own.certificate), "RELAY_TLS_KEY": str(own.key)})
+    (found,) = machine.diagnose_certificate(settings)
+    assert found.level is level
+
+
 def settings_with_client_cas(directory: Path, *texts: bytes) -> Settings:
     """Return gateway settings with these client CA certificates."""
     server, clients = certificates.issue(directory, "localhost"), directory / "clients.pem"
