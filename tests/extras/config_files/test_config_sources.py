@@ -265,3 +265,19 @@ async def test_a_stated_default_equals_an_omitted_one(harness, section, entry, d
 async def test_a_value_that_is_not_the_default_is_stored_even_without_an_effect_yet(harness):
     await create_all(harness, {"sources": {"a": {"provider": "token"}}})
     assert await apply(harness, {"sources": {"a": {"challenge_response": "json:x"}}}) == ["change sources a"]
+
+
+async def test_an_applications_types_and_interval_are_applied_exported_and_removed(harness):
+    limited = {"auth": ["bearer"], "event_types": ["invoice.*"], "expect_every_seconds": 60}
+    assert await apply(harness, {"sources": {"a": limited}}) == ["create sources a"]
+    exported = await export(harness)
+    assert exported["sources"]["a"].items() >= limited.items()
+    assert await apply(harness, exported) == []
+
+    empty = await harness.send("POST", "/v1/config/apply", {"config": {"sources": {"a": {"event_types": []}}}})
+    assert empty.status == 422
+
+    unlimited = {"sources": {"a": {"auth": ["bearer"]}}}
+    assert [await apply(harness, unlimited) for _ in range(2)] == [["change sources a"], []]
+    source = (await listed(harness))["a"]
+    assert (source["event_types"], source["expect_every_seconds"]) == (None, None)

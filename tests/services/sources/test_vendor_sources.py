@@ -194,9 +194,9 @@ async def test_expect_every_is_set_kept_and_cleared_without_outdating_requests(h
     assert await sql(harness, audited) == 3
 
 
-async def test_expect_every_needs_a_vendor_and_a_value_in_range(harness):
+async def test_expect_every_needs_a_value_in_range(harness):
     vendor, application = await create_source(harness, **STRIPE), await create_source(harness, "app", auth=["hmac"])
     replies = [await try_patch(harness, vendor, expect_every_seconds=each) for each in (0, 90 * 86_400 + 1, 1.5, "6h")]
-    replies.append(await try_patch(harness, application, expect_every_seconds=60))
-    replies.append(await harness.send("POST", SOURCES, {"name": "b", "auth": ["hmac"], "expect_every_seconds": 60}))
+    replies.append(await try_patch(harness, application, expect_every_seconds=0))
+    replies.append(await harness.send("POST", SOURCES, {"name": "b", "auth": ["hmac"], "expect_every_seconds": 0}))
     assert [error_summary(each) for each in replies] == [(422, "invalid", ["/expect_every_seconds"])] * 6

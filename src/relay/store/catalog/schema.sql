@@ -36,7 +36,7 @@ create trigger schemas_logged after insert or update or delete on schemas
     for each row execute function log_cache_change();
 create trigger schemas_truncated after truncate on schemas execute function log_cache_change();
 
--- Each producer's latest run of events that failed their schema, lacked channels or had an expired key.
+-- Each producer's latest run of errors with one cause. See relay.domain.notices.rejections.ProducerError.
 -- A tenant keeps 100 rows.
 create table producer_errors (
     tenant text not null,

@@ -104,6 +104,12 @@ select l.schemas, cache_mark('schemas', l.schemas) as mark, l.changes is null as
        end::text as types
 from log l;
 
+-- name: allowed_types
+-- parameters: tenant, name
+-- index: sources_name or sources_page
+select s.event_types from sources s
+where s.tenant = $tenant and s.name in ($name, $name || ':' || $tenant) and s.removed_at is null;
+
 -- name: check_before_rejecting
 -- parameters: tenant, source, key (null: none)
 -- index: idempotency_keys_pkey

@@ -57,12 +57,12 @@ union all
 -- name: list_own_subjects
 -- parameters: tenant, limit
 -- index: endpoints_page or endpoints_name or endpoints_every_name, sources_page
--- Return a tenant's vendor sources and endpoints, whether or not they have a problem.
+-- Return a tenant's endpoints and watched sources, whether or not they have a problem.
 -- The row without a subject stands for the tenant's producers and unrouted events.
 select $1::text as tenant, null::uuid as subject, false as is_customer, now() as at
 union all
 select s.tenant, s.id, false, now() from sources s
-where s.tenant = $1 and s.removed_at is null and s.provider is not null
+where s.tenant = $1 and s.removed_at is null and (s.provider is not null or s.expect_every_seconds is not null)
 union all
 select e.tenant, e.id, false, now() from endpoints_of(array[$1::text]) e
 limit $2;

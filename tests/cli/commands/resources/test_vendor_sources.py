@@ -307,3 +307,15 @@ def test_expect_every_takes_a_duration_and_an_empty_value_clears_it(shell):
     assert "21600" in run_on_terminal(shell, "sources", "show", "quiet")
     assert [shell.run("sources", "update", "quiet", "--expect-every", each).returncode for each in ("0", "x")] == [2, 2]
     assert shell.run_json("sources", "update", "quiet", "--expect-every", "")["expect_every_seconds"] is None
+
+
+def test_an_application_takes_types_and_an_interval(shell):
+    created = sources(shell, "create limited --auth bearer --type invoice.* --type payout.sent --expect-every 1h")
+    assert (created["event_types"], created["expect_every_seconds"]) == (["invoice.*", "payout.sent"], 3600)
+    assert "invoice.*, payout.sent" in run_on_terminal(shell, "sources", "show", "limited")
+    for flags in (("--type", "a", "--all-types"), ("--type", "")):
+        rejected = shell.run("sources", "update", "limited", *flags)
+        assert rejected.returncode != 0
+        assert "--type" in rejected.stderr
+    assert sources(shell, "update limited --type invoice.paid")["event_types"] == ["invoice.paid"]
+    assert sources(shell, "update limited --all-types")["event_types"] is None

@@ -2,6 +2,8 @@
 
 import re
 from datetime import timedelta
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from types import SimpleNamespace
 
 import httpx
@@ -14,13 +16,15 @@ from relay.store.notices.summary import ProblemReader
 from tests.extras.notices.team import Team
 from tests.services.catalog.violations import require_numbers, violate
 from tests.services.signals.doctor import doctor, levels, local_doctor
-from tests.services.sources.management import create_source
+from tests.services.sources.management import SUBJECT, create_source
 from tests.services.sources.rejections import fix, mistyped, retry, send, shown_once
 from tests.support.asgi import call
+from tests.support.certificates import ClientCA
 from tests.support.credentials import bearer
 from tests.support.failing import exhaust, gone
 from tests.support.notices import pass_time
 from tests.support.organizations import create_organization
+from tests.support.producers import certificate_header, publish
 from tests.support.vendor_requests import source_fields
 
 
@@ -104,6 +108,33 @@ async def silent_source(relay):
     await pass_time(relay, timedelta(hours=2))
 
 
+async def silent_application(relay):
+    await create_source(relay, auth=["bearer"], expect_every_seconds=3600)
+    await pass_time(relay, timedelta(hours=2))
+
+
+async def wrong_secret(relay):
+    await create_source(relay, auth=["hmac"])
+    for _ in range(5):
+        await publish(relay, signed_with="old")
+    await relay.producers.flush()
+
+
+async def forbidden_type(relay):
+    source = await create_source(relay, auth=["bearer"], event_types=["shipment.*"])
+    for _ in range(5):
+        await publish(relay, bearer(source["secret"]))
+    await relay.producers.flush()
+
+
+async def expiring_certificate(relay):
+    await relay.create()
+    await relay.credentials.source("mtls", subject=SUBJECT)
+    with TemporaryDirectory() as directory:
+        await publish(relay, certificate_header(ClientCA(Path(directory)), days_old=87, days_left=3))
+    await relay.producers.flush()
+
+
 async def strays(relay):
     source = await working_source(relay)
     await forge(relay, source, 2)
@@ -119,6 +150,10 @@ async def strays(relay):
         (failing_producer, ["producer_failing"]),
         (blocking_dead_letter, ["endpoint_failing"]),
         (silent_source, ["source_silent"]),
+        (silent_application, ["source_silent"]),
+        (wrong_secret, ["producer_failing"]),
+        (forbidden_type, ["producer_failing"]),
+        (expiring_certificate, ["producer_failing"]),
         (strays, []),
     ],
 )

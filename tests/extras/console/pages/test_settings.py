@@ -291,6 +291,28 @@ async def test_source_type_from_is_set_and_removed(harness: ConsoleHarness, admi
     assert "header:X-Topic" not in (await browser.get(path)).markup
 
 
+async def test_source_types_and_interval_are_set_and_removed(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    fields = {"name": "shop", "auth": "bearer", "event_types": "order.*, cart.left", "expect_every_seconds": "6h"}
+    invalid = (("event_types", "a*b"), ("event_types", ","), ("expect_every_seconds", "6"))
+    for name, text in invalid:
+        page = await browser.post(SOURCES, fields | {name: text})
+        assert f"{name}-error" in page.values("id")
+        assert text in page.values("value")
+    await browser.post(SOURCES, fields)
+    path = f"{SOURCES}/{(await ids_of(harness, 'sources'))[-1]}"
+    page, stored = await browser.get(path), "select event_types, expect_every_seconds from sources where name = 'shop'"
+    assert "order.*" in page.texts('data-fact="event-types"')[0]
+    form = page.form("event_types") | {"auth": "bearer"}
+    for name, text in invalid:
+        assert f"{name}-error" in (await browser.post(f"{path}/change", form | {name: text})).values("id")
+    await browser.post(f"{path}/change", form | {"type_from": "body:kind"})
+    assert tuple((await harness.relay.sql(stored))[0]) == (["order.*", "cart.left"], 21_600)
+    form = (await browser.get(path)).form("event_types") | {"auth": "bearer"}
+    await browser.post(f"{path}/change", form | {"event_types": "", "expect_every_seconds": ""})
+    assert tuple((await harness.relay.sql(stored))[0]) == (None, None)
+
+
 async def test_mtls_only_source_has_no_secret(harness: ConsoleHarness, operator: IssuedCredential) -> None:
     browser = await signed_in(harness, operator)
     fields = {"name": "edge", "auth": "mtls", "certificate_subject": "edge.example.com"}
