@@ -11,11 +11,14 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints import excluded
 from relay.store.jobs.kinds import CANCELLATIONS
 from relay.store.jobs.steps import StepFailed, failing_jobs
+from relay.wording.stakes import Backlog, Count, Edit, Rules, at_stake
 from tests.services.ordering.ordered_events import claim, drain
-from tests.services.sources.management import create_vendor
+from tests.services.sources.management import authenticate, create_source, create_vendor
 from tests.support.consistency import assert_consistent_through
+from tests.support.credentials import bearer
 from tests.support.failing import exhaust, fail
 from tests.support.installation import eventually
+from tests.support.producers import publish
 
 NARROW = {"event_types": ["invoice.*"]}
 CANCEL = NARROW | {"cancel_excluded": True}
@@ -228,3 +231,23 @@ async def test_apply_counts_them_and_cancels_only_on_request(harness, options, s
     assert len(applied["warnings"]) == 1
     assert (planned["warnings"], await states(harness)) == (applied["warnings"], [state])
     assert (await harness.get(f"/v1/endpoints/{endpoint['id']}")).json()["state"] == "active"
+
+
+async def test_only_the_new_sources_events_are_promised_to_be_sent(harness):
+    await authenticate(harness)
+    billing = await create_source(harness, auth=["bearer"])
+    path = await create(harness)
+    await harness.post_event("invoice.paid")
+    await harness.post_event("user.made")
+    for event_type in ("invoice.paid", "user.made"):
+        assert await publish(harness, bearer(billing["secret"]), event_type=event_type) == 202
+    narrower = NARROW | {"source": "billing"}
+    assert (await harness.send("POST", f"{path}/preview", narrower)).json()["excluded"] == 3
+
+    warnings = (await change(harness, path, narrower))["warnings"]
+
+    promised = at_stake(Edit(Rules(), Rules(), Backlog(), excluded=Count(1), cancels=False))
+    withheld = at_stake(Edit(Rules(), Rules(), Backlog(), from_other_sources=Count(2), cancels=False))
+    assert {stake.text for stake in (*promised, *withheld)} <= set(warnings)
+    may_be_sent = await harness.sql("select may_receive(endpoint_id, receipt_id) from deliveries order by id")
+    assert [row[0] for row in may_be_sent] == [False, False, True, True]

@@ -15,12 +15,16 @@ with page as materialized (
     ) found
     order by found.id limit $limit
 )
-select p.id, p.receipt_id,
-       (select j.type from journal j
-        where j.day = p.journal_day and j.receipt_id = p.receipt_id
-          and not starts_with(j.source, $example_source_prefix)
-          and (select d.discarded_at is null from deliveries d where d.id = p.id)) as type
-from page p order by p.id;
+select p.id, p.receipt_id, event.type, event.source
+from page p
+left join lateral (
+    select j.type, j.source from journal j
+    where j.day = p.journal_day and j.receipt_id = p.receipt_id
+      and not starts_with(j.source, $example_source_prefix)
+      and (select d.discarded_at is null from deliveries d where d.id = p.id)
+    offset 0
+) event on true
+order by p.id;
 
 -- name: count_too_old
 -- parameters: endpoint, max_age_seconds, limit

@@ -30,6 +30,20 @@ async def test_narrowing_requires_a_choice(harness, browser, action, button, cho
     assert await states(harness) == [state]
 
 
+@pytest.mark.parametrize(("choice", "state"), [("send", "pending"), ("cancel", "canceled")])
+async def test_a_new_source_requires_a_choice_about_the_others_events(harness, admin, choice, state):
+    await harness.relay.credentials.source("hmac", name="billing")
+    endpoint = await harness.relay.create()
+    await harness.relay.post_event()
+    path = f"/console/endpoints/{endpoint['id']}/edit"
+    form = (await admin.get(path)).form("url") | {"source": "billing", "impact_seen": "yes"}
+    page = await admin.post(path, form)
+    assert page.values("data-stake") == ["other_source"]
+    await admin.post(path, form | answer_to(page, choice))
+    assert (await get_endpoint(harness, endpoint))["source"] == "billing"
+    assert await states(harness) == [state]
+
+
 async def ask_to_narrow(harness, browser):
     """Drop one of three types. Return the form's path and fields, and the answer that cancels its waiting event."""
     endpoint = await harness.relay.create(event_types=["a", "b", "c"])
