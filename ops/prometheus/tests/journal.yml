@@ -267,6 +267,9 @@ tests:
       - alertname: RelayVendorEventsRejected
         eval_time: 15m
         exp_alerts: []
+      - alertname: RelayClientCertificateRejected
+        eval_time: 15m
+        exp_alerts: []
       - alertname: RelayQuorumMissing
         eval_time: 15m
         exp_alerts: []
