@@ -46,6 +46,7 @@ RESOURCES = {
     "Receipts": {
         "get": "get_receipt",
         "list": "list_receipts",
+        "ack": "acknowledge",
         "cancel": "cancel_receipts",
         "uncancel": "uncancel_receipts",
     },

@@ -161,6 +161,11 @@ export class Receipts extends Resource {
     return this.relay.paginate("/v1/receipts", { ...checked(options), query });
   }
 
+  /** Acknowledge a delivery with its endpoint's `consume` key. With `manual`, an admin can acknowledge any delivery. */
+  ack(id: string, body: Body<"acknowledge">, options?: CallOptions): Returns<"acknowledge"> {
+    return this.relay.request("POST", "/v1/receipts/{id}/acks", { ...checked(options), path: { id }, body });
+  }
+
   /** Cancel events, so that nobody can resend them. Over several calls, cancel the newest first. */
   cancel(body: Body<"cancel_receipts">, options?: CallOptions): Returns<"cancel_receipts"> {
     return this.relay.request("POST", "/v1/receipts/cancel", { ...checked(options), body });

@@ -41,7 +41,8 @@ async def test_everyday_jobs_work_behind_replaced_error_pages(installation):
     (installation.directory / "relay.json").write_text(json.dumps(config))
 
     async with nginx_before(installation, gateway, OWN_ERROR_PAGES):
-        replaced = httpx.get(installation.environment["RELAY_URL"] + "/v1/keys", trust_env=False, timeout=60)
+        async with httpx.AsyncClient(trust_env=False, timeout=60) as visitor:
+            replaced = await visitor.get(installation.environment["RELAY_URL"] + "/v1/keys")
         assert (replaced.status_code, replaced.text) == (401, "<h1>Sorry</h1>")
 
         run(installation, "apply relay.json")

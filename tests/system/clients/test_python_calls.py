@@ -64,6 +64,19 @@ async def test_a_vendor_source_from_creation_to_deletion(client):
     assert await done(sources.list()) == []
 
 
+async def test_an_unsent_delivery_needs_a_manual_ack(client, receiver):
+    event_type = f"ack.{uuid4().hex}"
+    endpoint = await done(client.endpoints.create(url=receiver.url(), ack="explicit", event_types=[event_type]))
+    receipt_id = (await done(client.send(event_type, {}))).receipt_id
+
+    with pytest.raises(APIError) as raised:
+        await done(client.receipts.ack(receipt_id, consumer=endpoint["name"]))
+    assert (raised.value.code, raised.value.retryable) == ("ack_refused", False)
+    acked = await done(client.receipts.ack(receipt_id, consumer=endpoint["name"], manual=True))
+    assert acked["endpoint_id"] == endpoint["id"]
+    await done(client.endpoints.delete(endpoint["id"]))
+
+
 async def test_a_customer_from_sign_up_to_deletion(client, receiver):
     uid, endpoints = f"cus?#%41+{uuid4()}", client.endpoints
     await done(client.customers.put(uid, name="Ada"))

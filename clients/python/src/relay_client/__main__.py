@@ -6,6 +6,7 @@ import argparse
 import logging
 import os
 import re
+import ssl
 import sys
 from collections.abc import Sequence
 from typing import NoReturn
@@ -67,7 +68,12 @@ def _parser(program: str) -> argparse.ArgumentParser:
 
 def _add_forward(commands: argparse._SubParsersAction[_Parser]) -> _Parser:
     forward = commands.add_parser(
-        "forward", help="post committed events to Relay", epilog="The API key is read from RELAY_API_KEY."
+        "forward",
+        help="post committed events to Relay",
+        epilog=(
+            "The API key is read from RELAY_API_KEY. To sign, set RELAY_SOURCE and RELAY_SOURCE_SECRET. To present a "
+            "client certificate, set RELAY_CLIENT_CERT and RELAY_CLIENT_KEY. SSL_CERT_FILE names a private CA."
+        ),
     )
     forward.add_argument(
         "--url",
@@ -80,15 +86,43 @@ def _add_forward(commands: argparse._SubParsersAction[_Parser]) -> _Parser:
     return forward
 
 
+def _variable(name: str) -> str | None:
+    return os.environ.get(name, "").strip() or None
+
+
+def _tls_context(url: str) -> ssl.SSLContext:
+    """Trust the certificate authorities that the environment names, and present its client certificate, if any."""
+    certificate, key = _variable("RELAY_CLIENT_CERT"), _variable("RELAY_CLIENT_KEY")
+    if key and not certificate:
+        raise ValueError("RELAY_CLIENT_KEY requires a certificate. Also set RELAY_CLIENT_CERT.")
+    if certificate and not url.lower().startswith("https:"):
+        raise ValueError("RELAY_CLIENT_CERT requires TLS. Use https:// in Relay's URL.")
+    try:
+        context = httpx.create_ssl_context()
+        if certificate:
+            context.load_cert_chain(certificate, key, password="")  # Without a password, OpenSSL could prompt for one.
+    except OSError as error:
+        raise ValueError(
+            f"Cannot load a certificate ({error.strerror}). Check that SSL_CERT_FILE, RELAY_CLIENT_CERT and "
+            "RELAY_CLIENT_KEY name PEM files, and that the key is unencrypted."
+        ) from error
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # That profile rejects many private certificate authorities.
+    return context
+
+
 def _forward(args: argparse.Namespace) -> None:
     from relay_client._forwarder import stop_on_signals  # noqa: PLC0415 - psycopg is optional
 
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
     log.setLevel(logging.INFO)
     stop = stop_on_signals()
-    if not (api_key := os.environ.get("RELAY_API_KEY")):
+    api_key, source, secret = map(_variable, ("RELAY_API_KEY", "RELAY_SOURCE", "RELAY_SOURCE_SECRET"))
+    if bool(source) != bool(secret):
+        raise ValueError("Set both RELAY_SOURCE and RELAY_SOURCE_SECRET, or neither.")
+    if not (api_key or source or _variable("RELAY_CLIENT_CERT")):
         log.warning("RELAY_API_KEY is not set. If Relay returns 401, set it to a key with the `ingest` scope.")
-    with Relay(args.url, api_key) as relay:
+    with httpx.Client(verify=_tls_context(args.url)) as http:
+        relay = Relay(args.url, api_key, http_client=http, source=source, signing_secret=secret)
         log.info("Forwarding the outbox.")
         options = {"once": args.once, "batch_size": args.batch_size, "poll_seconds": args.poll_seconds}
         count = outbox.forward(args.database_url, relay, stop=stop, **options)

@@ -242,6 +242,13 @@ class Receipts(Resource):
         """List events, newest first."""
         return cast("Iterator[types.ReceiptShown]", self._client.paginate("/v1/receipts", tenant=tenant, **query))
 
+    def ack(self, receipt_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.AckGiven]) -> types.AckShown:
+        """Acknowledge a delivery."""
+        return cast(
+            "types.AckShown",
+            self._client.request("POST", f"/v1/receipts/{segment(receipt_id)}/acks", json=fields, tenant=tenant),
+        )
+
     def cancel(self, *, tenant: str | None = None, **fields: Unpack[types.ReceiptsChosen]) -> types.ReceiptsChanged:
         """Cancel events."""
         return cast(
@@ -565,6 +572,15 @@ class AsyncReceipts(AsyncResource):
     ) -> AsyncIterator[types.ReceiptShown]:
         """List events, newest first."""
         return cast("AsyncIterator[types.ReceiptShown]", self._client.paginate("/v1/receipts", tenant=tenant, **query))
+
+    async def ack(
+        self, receipt_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.AckGiven]
+    ) -> types.AckShown:
+        """Acknowledge a delivery."""
+        return cast(
+            "types.AckShown",
+            await self._client.request("POST", f"/v1/receipts/{segment(receipt_id)}/acks", json=fields, tenant=tenant),
+        )
 
     async def cancel(
         self, *, tenant: str | None = None, **fields: Unpack[types.ReceiptsChosen]

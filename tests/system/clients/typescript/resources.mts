@@ -43,6 +43,8 @@ assert.deepEqual((await all(relay.endpoints.deliveries(id, {}, options))).map((e
 assert.equal((await relay.receipts.cancel({ receipt_ids: [receipt_id] }, options)).count, 1);
 assert.equal((await relay.receipts.uncancel({ receipt_ids: [receipt_id] }, options)).count, 1);
 assert.deepEqual(await all(relay.endpoints.deliveries(id, { state: "canceled" }, options)), []);
+const consumer = (await relay.endpoints.get(id, options)).name;
+assert.equal((await relay.receipts.ack(receipt_id, { consumer, manual: true }, options)).endpoint_id, id);
 
 await relay.endpoints.delete(id, options);
 assert.deepEqual(await all(relay.endpoints.list({}, options)), []);
