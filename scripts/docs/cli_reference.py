@@ -35,8 +35,8 @@ def commands() -> Iterator[tuple[click.Context, click.Command]]:
 
 
 def _leaf_commands(ctx: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
-    for name in group.current_names if isinstance(group, Group) else group.commands:
-        command = group.current_command(name) if isinstance(group, Group) else group.commands[name]
+    for name in group.names if isinstance(group, Group) else group.commands:
+        command = group.load_command(name) if isinstance(group, Group) else group.commands[name]
         inner = click.Context(command, parent=ctx, info_name=name)
         if isinstance(command, click.Group):
             yield from _leaf_commands(inner, command)

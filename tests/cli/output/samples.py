@@ -7,8 +7,8 @@ UNUSUAL_TEXT = "caf\u00e9 \u202f\U0001f600 \u202egnp.exe \x1b[31mred\x07 \ud800"
 
 
 def all_commands(group, path):
-    for name in group.current_names:
-        command = group.current_command(name)
+    for name in group.names:
+        command = group.load_command(name)
         if isinstance(command, Group):
             yield from all_commands(command, f"{path} {name}")
         else:
