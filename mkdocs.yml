@@ -46,6 +46,7 @@ nav:
           - guides/event-catalog.md
       - Delivering:
           - guides/verify-webhooks.md
+          - guides/acks.md
           - guides/chats.md
           - guides/queues-and-buckets.md
           - guides/filters.md

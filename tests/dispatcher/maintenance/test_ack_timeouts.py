@@ -17,7 +17,8 @@ from relay.domain.telemetry.events import (
     ReceiptsRedriven,
 )
 from relay.store.maintenance.health import DeliveryDeadlines
-from relay.store.queue.acks import AckRequest, AckStore
+from relay.store.queue.acks import AckStore
+from tests.support.acks import manual_ack
 from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.runtime import fast_runtime
 from tests.support.servers.manual_receiver import ManualReceiver
@@ -34,7 +35,7 @@ async def test_2xx_is_not_an_ack_in_explicit_mode(harness: DispatchHarness, rece
     delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.awaits_ack) == (DeliveryStatus.IN_FLIGHT, True)
     assert (await harness.receipt(receipt)).outcome is None
-    results = await AckStore(harness.database).acknowledge([AckRequest(TENANT, receipt, delivery.id)])
+    results = await AckStore(harness.database).acknowledge([manual_ack(TENANT, receipt, delivery.id)])
     assert results[0] is not None
     assert results[0].outcome is ReceiptOutcome.DELIVERED
 
@@ -67,7 +68,7 @@ async def test_ack_before_response_is_not_a_lost_lease(harness: DispatchHarness)
         receipt = await harness.event(await harness.endpoint(gate.url, ack=AckMode.EXPLICIT))
         request = await gate.next_request(DEADLINE)
         delivery = await harness.delivery(receipt)
-        await AckStore(harness.database).acknowledge([AckRequest(TENANT, receipt, delivery.id)])
+        await AckStore(harness.database).acknowledge([manual_ack(TENANT, receipt, delivery.id)])
         request.respond()
         await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     assert harness.emitted(LeasesLost) == []
