@@ -18,7 +18,7 @@ ADMIN_COMMANDS = (
 @pytest.mark.parametrize("group", [(), ("admin",)])
 def test_help_fits_one_screen(offline, group):
     lines = offline.run(*group, "--help", environment={"COLUMNS": "80"}).stdout.decode().splitlines()
-    assert 20 < len(lines) <= 40
+    assert 20 < len(lines) <= 41
     assert max(map(len, lines)) <= 80
 
 

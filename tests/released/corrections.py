@@ -4,7 +4,13 @@ from unittest.mock import ANY
 
 from tests.released.versions import parse_version
 
-BREAKS = {}
+BREAKS = {
+    "A publisher's credential": [
+        "openapi: /v1/receipts/{id}/acks POST security bearer(ingest)",
+        "openapi: /v1/receipts/{id}/acks POST security hmac(ingest)*",
+        "openapi: /v1/receipts/{id}/acks POST security mtls(ingest)",
+    ],
+}
 """The deliberate breaks of the latest release's interface.
 
 A key is the text that names the break on this version's upgrade page. Without that text, the break fails the test.

@@ -52,6 +52,8 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
         "state": "pending",
+        "acked_via": None,
+        "acked_by": None,
         "canceled_by": None,
         "replaced_by": None,
         "replaced_by_event_id": None,
