@@ -316,6 +316,6 @@ def test_an_application_takes_types_and_an_interval(shell):
     for flags in (("--type", "a", "--all-types"), ("--type", "")):
         rejected = shell.run("sources", "update", "limited", *flags)
         assert rejected.returncode != 0
-        assert "--type" in rejected.stderr
+        assert b"--type" in rejected.stderr
     assert sources(shell, "update limited --type invoice.paid")["event_types"] == ["invoice.paid"]
     assert sources(shell, "update limited --all-types")["event_types"] is None

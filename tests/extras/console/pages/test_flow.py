@@ -195,3 +195,11 @@ async def test_endpoint_shows_its_own_retries_and_folds_the_vendors(harness, adm
     assert "3 days" in folded
     page = await admin.get(f"{ENDPOINTS}/{handler['id']}")
     assert "3 days" in page.texts('data-settings="changed"')[0]
+
+
+async def test_a_limited_application_feeds_only_the_endpoints_of_its_types(harness, admin):
+    new = {"name": "shipping", "auth": ["hmac"], "event_types": ["shipment.*"]}
+    await harness.relay.send("POST", "/v1/sources", new)
+    for name, pattern in (("all", "*"), ("ledger", "invoice.*"), ("tracking", "shipment.sent")):
+        await harness.relay.create(name=name, event_types=[pattern])
+    assert sorted((await picture(admin))["shipping"]) == ["all", "tracking"]
