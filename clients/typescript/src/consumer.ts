@@ -14,11 +14,13 @@ import { type Call, MAX_RETRY_AFTER_SECONDS, sleep, type Transport } from "./tra
 const BRIEF_TIMEOUT_SECONDS = 5;
 
 type Delivery = components["schemas"]["ReceivedDelivery"];
+/** These are optional in a `Message`, so that a test can build one without them. */
+type EnvelopeField = "payload_sha256" | "source" | "schema" | "tenant";
 type Action = "ack" | "nack" | "extend" | "release";
 type Settings = Pick<Call, "repeatable" | "signal" | "waitSeconds">;
 
 /** A delivery that was leased from a pull endpoint. */
-export interface Message extends Omit<Delivery, "payload_base64"> {
+export interface Message extends Omit<Delivery, "payload_base64" | EnvelopeField>, Partial<Pick<Delivery, EnvelopeField>> {
   payload: Uint8Array;
   /** Parse the payload. An integer outside the safe range becomes a BigInt. */
   json(): unknown;
