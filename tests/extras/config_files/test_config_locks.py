@@ -182,11 +182,14 @@ async def test_ack_that_waits_for_an_apply_does_not_delay_other_acks(harness, pa
             has_given_way.set()
             raise
 
+    async def ack(consumer):
+        return await harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": consumer, "manual": True})
+
     monkeypatch.setattr(AckStore, "acknowledge", observed)
     async with paused_apply({"endpoints": BEFORE["endpoints"] | {"ledger": {"url": URL, "description": "new"}}}):
-        waiting = asyncio.create_task(harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "ledger"}))
+        waiting = asyncio.create_task(ack("ledger"))
         await has_given_way.wait()
-        assert (await harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "old"})).status == 200
+        assert (await ack("old")).status == 200
         assert not waiting.done()
     assert (await waiting).status == 200
     failing = "select from endpoint_state s join endpoints e on e.id = s.endpoint_id where e.name = 'ledger'"
