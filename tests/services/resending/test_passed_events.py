@@ -9,6 +9,7 @@ from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act
 from tests.services.resending.recoveries import recover
 from tests.services.resending.replays import pending
+from tests.services.signals.doctor import local_doctor
 from tests.support.backfills import run_backfill
 from tests.support.failing import succeed
 
@@ -109,6 +110,21 @@ async def test_other_channels_must_have_matched_then_and_match_now(harness):
     await move(harness, endpoint, "eu", "us")
 
     assert await accept(harness, endpoint) == {passed["eu"]}
+
+
+async def test_doctor_makes_the_offer_until_a_dismissal(harness, organization):
+    organization.act_in("ada")
+    endpoint = await harness.create(when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    await post(harness)
+    assert start_in(await local_doctor(harness.database)) is None  # A user still wants it to be off.
+    start = start_in(await call(harness, endpoint, "resume"))
+    assert start
+    assert start_in(await local_doctor(harness.database)) == start
+
+    await call(harness, endpoint, "dismiss")
+
+    assert start_in(await local_doctor(harness.database)) is None
 
 
 async def test_dismissal_ends_the_offer_of_the_events_so_far(harness):
