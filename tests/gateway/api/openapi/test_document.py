@@ -147,7 +147,7 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
         if name == "sign_listened_event":
             value = body | {"receipt_id": (await harness.send("POST", test_path)).json()["receipt_id"]}
         if name == "acknowledge":
-            value = {"delivery_id": accepted["deliveries"][0]["id"]}
+            value = {"delivery_id": accepted["deliveries"][0]["id"], "manual": True}
         if name in ("create_portal_session", "put_customer"):
             await harness.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
             await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": "ada"})
