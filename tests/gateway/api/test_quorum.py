@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator
 
 import pytest
 
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
 from relay.services.context import _NO_QUORUM, _UNCONFIRMED
-from tests.gateway.api.harness import DEADLINE, ENDPOINTS, URL, Harness
+from tests.gateway.api.harness import DEADLINE, ENDPOINTS, URL, Harness, new_id
+from tests.support.claiming import claim_due
 from tests.support.installation import eventually
 from tests.support.organizations import create_organization
 from tests.support.pull import Consumer
@@ -41,6 +43,7 @@ async def test_confirmed_change_succeeds(harness: Harness) -> None:
 async def test_ack_needs_quorum_and_applies_once(harness: Harness, short_timeout: Harness, cluster: Cluster) -> None:
     await harness.create(name="ledger", ack="explicit")
     receipt = (await harness.post_event())["receipt_id"]
+    await harness.claim()
     path, body = f"/v1/receipts/{receipt}/acks", {"consumer": "ledger"}
     cluster.freeze()
     reply = await short_timeout.send("POST", path, body)
@@ -151,3 +154,15 @@ async def test_creation_waits_for_synchronous_standbys_at_a_quorum_of_one(
         finally:
             cluster.thaw()
     assert (reply.status, reply.json()["detail"]) == (503, _UNCONFIRMED.detail)
+
+
+async def test_every_ack_of_a_shared_transaction_waits_for_synchronous_standbys(harness, cluster, cluster_database):
+    names = [(await harness.create(name=f"ledger-{number}", ack="explicit"))["name"] for number in range(10)]
+    path = f"/v1/receipts/{(await harness.post_event())['receipt_id']}/acks"
+    await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60.0)
+    async with Harness.start(cluster.dsn(cluster_database), quorum_seconds=0.25) as at_quorum_one:
+        cluster.freeze()
+        acks = (at_quorum_one.send("POST", path, {"consumer": name}) for name in names)
+        replies = await asyncio.gather(*acks)
+        cluster.thaw()
+    assert [reply.code for reply in replies] == ["journal_quorum"] * 10
