@@ -1,4 +1,5 @@
 -- The endpoint's deliveries that still have the given pull leases. The origin is in the journal, so it is optional.
+-- Idioms (docs/internals/sql.md): unmerged query.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.tenant, e.is_customer, d.scheduled_for,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
