@@ -17,7 +17,7 @@ _TIMES = {
     "email_holds": "held_at",
     "producer_errors": "first_at last_at",
     "email_recipients": "due_at refilled_at widespread_since widespread_until",
-    "sources": "created_at",
+    "sources": "created_at expected_since",
     "secrets": "created_at",
     "rejections": "received_at",
 }

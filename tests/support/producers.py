@@ -38,6 +38,7 @@ def certificate_header(authority, *, days_old, days_left):
 async def pass_minutes(harness, minutes):
     """Store the gateway's counters, and move them and the published events into the past."""
     await harness.producers.flush()
+    await harness.activity.finish(30)
     duration = timedelta(minutes=minutes)
     await pass_time(harness, duration)
     await harness.sql(

@@ -150,15 +150,38 @@ async def test_a_silent_application_is_reported_until_it_publishes(harness, team
     assert await hear() == RESUMED
 
 
-async def test_events_from_before_the_interval_was_set_count_even_after_retention(harness, hear):
+async def test_a_silence_counts_from_when_the_interval_was_set(harness, hear):
     source = await create_source(harness, auth=["bearer"])
     await hear(100 * DAY)
+    await patch(harness, source, expect_every_seconds=3600)
+    assert await hear(50) == []
+    await patch(harness, source, event_types=["invoice.*"])
+    assert await hear(11) == SILENT
+
+
+async def test_the_first_event_after_the_interval_was_set_counts(harness, hear):
+    source = await create_source(harness, auth=["bearer"])
     await publish(harness, bearer(source["secret"]))
-    await patch(harness, source, expect_every_seconds=60 * 86_400)
-    assert await hear(1) == []
-    await harness.sql("delete from journal")
-    assert await hear(59 * DAY) == []
-    assert await hear(2 * DAY) == SILENT
+    await harness.sql("update sources set expect_every_seconds = 3600 where name = 'billing'")  # As on another gateway.
+    await harness.sql("update versions set credentials = credentials + 1")
+    assert await hear(50) == []
+    await publish(harness, bearer(source["secret"]))
+    assert await hear(50) == []
+
+
+async def test_a_busy_namesake_in_another_tenant_causes_no_silence(harness, hear):
+    source = await create_source(harness, auth=["bearer"], expect_every_seconds=3600)
+    await hear(50)
+    await publish(harness, bearer(source["secret"]))
+    await pass_minutes(harness, 5)
+    await harness.sql(
+        "insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, received_at,"
+        " content_type, payload, payload_sha256, hops, checked_us, assigned_us)"
+        " select day, (left(first_id_at(now())::text, 24) || lpad(n::text, 12, '0'))::uuid, partition, -n,"
+        " 'acct_other', source, n, type, now(), content_type, payload, payload_sha256, 0, 0, 0"
+        " from journal, generate_series(1, 6000) n where source = 'billing'"
+    )
+    assert await hear(10) == []
 
 
 @pytest.mark.parametrize("has_namesake", [False, True])
@@ -171,9 +194,10 @@ async def test_events_for_customers_count_but_a_namesakes_own_do_not(harness, ha
         problems = (await harness.get("/v1/signals")).json()["problems"]
         return [each["subject_id"] for each in problems if each["kind"] == "source_silent"]
 
-    is_silent = "sources s where s.expect_every_seconds is not null and last_accepted_at(s) is null"
     await pass_minutes(harness, 61)
     assert await publish(harness, bearer(namesake["secret"])) == 202
+    await pass_minutes(harness, 0)
     assert await silent_sources() == [source["id"]]
     assert await publish(harness, bearer(source["secret"]), ("relay-tenant", "ada")) == 202
-    assert await harness.count(is_silent) == 0
+    await pass_minutes(harness, 0)
+    assert await harness.count("sources where expect_every_seconds is not null and last_event is not null") == 1

@@ -30,7 +30,7 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.gateway.api import create_api
 from relay.gateway.ingest import IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.gateway.ingest.producer_errors import ProducerErrorRecorder
-from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.source_activity import ActivityRecorder
 from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
@@ -355,7 +355,7 @@ class Harness:
                     barrier,
                     CredentialFactory(database, vault),
                     authenticator,
-                    gateway.vendors.activity,
+                    gateway.activity,
                     gateway.producers,
                 )
         finally:

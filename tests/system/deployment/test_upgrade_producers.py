@@ -17,7 +17,7 @@ KINDS = """
 
 
 @from_release("0.13.0")
-async def test_new_causes_and_a_silent_application_leave_the_old_processes_working(installation, receiver):
+async def test_new_causes_leave_the_old_processes_working(installation, receiver):
     old_gateway, old_dispatcher = installation.services
     run_migrate(installation)
     gateway = installation.gateway()
@@ -35,20 +35,21 @@ async def test_new_causes_and_a_silent_application_leave_the_old_processes_worki
         client.post("/v1/endpoints", json={"url": receiver.url("/ok"), "event_types": ["relay.notice"]})
         source = client.post("/v1/sources", json={"name": "billing", "auth": ["hmac"]}).json()
         path = f"/v1/sources/{source['id']}"
-        assert client.patch(path, json={"event_types": ["a"]}).json()["code"] == "upgrade_in_progress"
+        for change in ({"event_types": ["a"]}, {"expect_every_seconds": 1}):
+            assert client.patch(path, json=change).json()["code"] == "upgrade_in_progress"
         for _ in range(5):
             headers = [("Content-Type", "application/json"), *signature_headers("billing", "old", b"{}")]
             assert client.post("/v1/events", headers=headers, content=b"{}").status_code == 401
         await eventually(
             lambda: installation.value("select sum(events) = 5 from producer_errors"), TIMEOUT_SECONDS, "all count"
         )
-        client.patch(path, json={"expect_every_seconds": 1}).raise_for_status()
+        vendor = {"name": "shop", "provider": "token", "expect_every_seconds": 1}
+        client.post("/v1/sources", json=vendor).raise_for_status()
 
         await wait_for_notices("source_silent")  # The old dispatcher sends it.
         for each in ("/v1/signals", "/v1/sources", "/v1/audit", "/v1/config"):
             retry_503(lambda each=each: old_client.get(each))
         retry_503(lambda: old_client.patch(path, json={"type_from": "body:kind"}))
-        assert client.get(path).json()["expect_every_seconds"] == 1
 
     installation.dispatcher().started  # noqa: B018 - This waits for it.
     assert [old_gateway.stop(), old_dispatcher.stop()] == [0, 0]

@@ -106,7 +106,7 @@ update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s
 -- name: record_source_activity
 -- parameters: ids, activity, days
 -- index: sources_pkey
--- Add a gateway's latest events, rejections and losses to its vendor sources' activity.
+-- Add a gateway's latest events, rejections and losses to its sources' activity.
 -- Keep the later of two records, because gateways write independently. Return the sources that are locked,
 -- because waiting for one tenant's apply would hold the other tenants' rows.
 -- A count of requests that were not kept starts again after a pause of `days`.

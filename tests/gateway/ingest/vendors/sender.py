@@ -51,6 +51,6 @@ class Vendor:
 
     async def last(self, kind):
         """Return the stored `event` or `rejection`."""
-        await self.harness.gateway.vendors.activity.finish(DEADLINE)
+        await self.harness.gateway.activity.finish(DEADLINE)
         (row,) = await self.harness.sql("select * from sources where id = $1", self.id)
         return json.loads(row[f"last_{kind}"] or "null")

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from uuid import uuid4
 
 from relay.domain.auth.vendor_sources import LastRejection, NotKept
-from relay.gateway.ingest.vendors.activity import ActivityRecorder
+from relay.gateway.ingest.source_activity import ActivityRecorder
 from tests.store.timeouts import DEADLINE
 from tests.support.runtime import real_runtime
 

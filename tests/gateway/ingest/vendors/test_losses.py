@@ -30,7 +30,7 @@ RETRY_FOR_HOURS = {
 
 
 async def losses(vendor):
-    await vendor.harness.gateway.vendors.activity.finish(DEADLINE)
+    await vendor.harness.gateway.activity.finish(DEADLINE)
     ((stored,),) = await vendor.harness.sql("select losses from sources where id = $1", vendor.id)
     return json.loads(stored or "[]")
 
@@ -64,7 +64,7 @@ async def test_outage_brings_a_notice_unless_the_provider_retries_for_hours(data
         assert set(statuses) == {503}
         for vendor in vendors:
             assert await send(vendor, "first") in (200, 204)
-        await harness.gateway.vendors.activity.finish(DEADLINE)
+        await harness.gateway.activity.finish(DEADLINE)
         tenants = await ProblemStore(harness.database).watch({TENANT: [vendor.id for vendor in vendors]})
     now = datetime.now(UTC) + SETTLE_TIME
     findings = list(Observer(Memory(), timedelta(), now, now).check_tenant(tenants[TENANT]))

@@ -26,7 +26,7 @@ async def test_no_success_without_the_database(harness, database_server):
         await admin.execute(f'alter database "{name}" allow_connections false')
         await admin.execute("select pg_terminate_backend(pid, 60000) from pg_stat_activity where datname = $1", name)
         assert await statuses(vendors, "during") == await statuses(vendors, "before") == {503}
-        await harness.gateway.vendors.activity.finish(DEADLINE)
+        await harness.gateway.activity.finish(DEADLINE)
     finally:
         await admin.execute(f'alter database "{name}" allow_connections true')
         await admin.close()

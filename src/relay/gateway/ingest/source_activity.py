@@ -1,6 +1,7 @@
-"""Record each vendor source's activity.
+"""Record each source's activity.
 
-The activity is its last event, its last duplicate, its last rejection, its event types and a count of its rejections.
+A vendor's is its last event, its last duplicate, its last rejection, its event types and a count of its rejections.
+An application's is only its last event, and only if its silence is reported.
 
 A request only replaces a value in memory. A background task writes the values of all sources in one statement, at most
 once per interval, and keeps each until it has been written.
