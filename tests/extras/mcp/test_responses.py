@@ -69,6 +69,21 @@ async def test_missing_order_is_explained_in_three_calls_and_8_kb(operator):
         await operator.wait_for(customer, receipt_id, "delivered")
 
 
+async def test_a_manual_ack_is_not_taken_for_a_delivery(operator):
+    tenant = operator.post("tenants", name="Books")["id"]
+    operator.post("endpoints", tenant, name="ledger", transport="pull")
+    receipt_id = operator.post("events", tenant, type="invoice.paid")["receipt_id"]
+    operator.post(f"receipts/{receipt_id}/acks", tenant, consumer="ledger", manual=True)
+    key = operator.post("keys", tenant, name="assistant", scopes=["read"])["secret"]
+
+    async with operator.assistant(key=key) as assistant:
+        (listed,) = (await assistant.ask("explain_event", receipt_id=receipt_id))["deliveries"]
+        detail = await assistant.ask("get_attempts", delivery_id=listed["delivery_id"])
+
+    for delivery in (listed, detail):
+        assert (delivery["acked_via"], delivery["untrusted"]["acked_by"]) == ("manual", "key:operator")
+
+
 async def test_order_that_has_no_delivery_is_explained(operator):
     organization = operator.post("tenants", name="Mall", kind="organization")["id"]
     customer = operator.post("tenants", organization, name="Müller GmbH", uid="cus_1")["id"]
