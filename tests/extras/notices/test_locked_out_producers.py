@@ -77,6 +77,18 @@ async def test_an_expiring_certificate_is_reported_until_a_new_one_publishes(har
     assert await hear(5) == RECOVERED
 
 
+async def test_a_customers_namesake_does_not_renew_its_organizations_certificate(harness, authority):
+    await create_organization(harness, "acct_org", uids=("ada",))
+    namesake = await create_source(harness, auth=["bearer"], tenant="ada")
+    harness.default_headers[:] = [bearer((await harness.credentials.key("operator")).secret)]
+    await create_source(harness, auth=["mtls"], certificate_subject=SUBJECT, tenant="acct_org")
+    assert await publish(harness, certificate_header(authority, days_old=87, days_left=3)) == 202
+    await pass_minutes(harness, 5 * DAY)
+    assert await publish(harness, bearer(namesake["secret"])) == 202
+    await pass_minutes(harness, 5)
+    assert await harness.count("producer_errors p where is_failing_producer(p)") == 1
+
+
 async def test_an_expiring_certificate_is_forgotten_with_its_source(harness, hear, authority):
     source = await create_source(harness, auth=["mtls"], certificate_subject=SUBJECT)
     await publish(harness, certificate_header(authority, days_old=87, days_left=3))

@@ -18,6 +18,9 @@ begin
             order by source_key(j0.source, j0.receipt_id) desc limit max_searched
         ) j
         where j.source = p_source and (p_type is null or j.type = p_type)
-          and (j.tenant = p_tenant or (select t.parent from tenants t where t.id = j.tenant) = p_tenant)
+          and (j.tenant = p_tenant
+               or (select t.parent from tenants t where t.id = j.tenant) = p_tenant
+                  -- If the customer has a source of this name, the event is that source's.
+                  and not exists (select from sources_named(j.tenant, p_source) theirs where theirs.removed_at is null))
         offset p_count - 1);
 end $$;
