@@ -4,12 +4,15 @@ import re
 
 import pytest
 
+from relay.store.db.upgrade_gate import PREVIOUS_SCHEMA, SCHEMA_SETTING
 from relay.store.recoveries.left_behind import MAX_EVENTS
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act
-from tests.services.resending.recoveries import recover
+from tests.services.resending.recoveries import finish, recover, step
+from tests.services.resending.recoveries import start as start_recovery
 from tests.services.resending.replays import pending
 from tests.services.signals.doctor import local_doctor
+from tests.store.db.sessions import session
 from tests.support.backfills import run_backfill
 from tests.support.failing import succeed
 
@@ -156,6 +159,25 @@ async def test_offer_that_is_too_large_to_count_ends_too(harness, is_sent):
         assert await offered(harness, endpoint)
         await call(harness, endpoint, "dismiss")
         assert await offered(harness, endpoint) is None
+
+
+async def test_events_that_the_previous_release_left_out_of_a_recovery_stay_on_offer(harness, database_dsn):
+    endpoint = await harness.create(when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    passed = {await post(harness) for _ in range(4)}
+    await act(harness, endpoint, "resume")
+    path = await start_recovery(harness, since=None, endpoint=endpoint["id"], turned_off_since="2020-01-01")
+    while not await harness.count("replay_events"):
+        assert await step(harness)
+    # That release finds no more events to list, and then stops.
+    async with session(database_dsn, **{SCHEMA_SETTING: str(PREVIOUS_SCHEMA)}) as older:
+        await older.execute("update recovery_tasks set phase = 'send'")
+
+    shown = await finish(harness, path)
+
+    assert shown["count"] < len(passed)
+    assert start_in(shown["warnings"])
+    assert await accept(harness, endpoint) == passed
 
 
 async def test_event_that_was_canceled_during_the_recovery_is_offered_after_an_undo(harness):

@@ -7,7 +7,6 @@ import asyncpg
 import pytest
 
 from relay.domain.auth.tenants import TenantConfig
-from relay.domain.ids import EPOCH
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import Database
 from relay.store.db.errors import OlderProcessRunning
@@ -40,23 +39,6 @@ Fenced = asyncpg.ObjectNotInPrerequisiteStateError
 def older_session(dsn, name="relay gateway api", schema=str(PREVIOUS.schema), **settings):
     """Connect as the previous release does."""
     return session(dsn, application_name=name, **{SCHEMA_SETTING: schema}, **RELAY_SETTINGS, **settings)
-
-
-async def test_recovery_beside_the_previous_release_ends_no_offer(harness, database_dsn):
-    """That release ignores `turned_off_since` in the steps that it takes."""
-    await harness.add_endpoints(1)
-    await harness.sql("update endpoints set status = 'disabled', status_cause = 'manual', when_disabled = 'skip'")
-    endpoint = await harness.value("update endpoints set status = 'active', status_cause = null returning id")
-    covered = endpoint, EPOCH, await harness.value("select now()"), True
-    async with older_session(database_dsn, name="relay dispatcher claims") as older:
-        await older.fetchval(READ)
-        await harness.database.execute("mark_periods_recovered", *covered)
-    assert await harness.value("select is_recovered from disabled_periods") is False
-
-    has_left = "select oldest_running_schema() is distinct from $1"
-    await eventually(lambda: harness.value(has_left, PREVIOUS.schema), 60.0, "it has left")
-    await harness.database.execute("mark_periods_recovered", *covered)
-    assert await harness.value("select is_recovered from disabled_periods") is True
 
 
 async def test_every_release_is_named(harness):

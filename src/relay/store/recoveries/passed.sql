@@ -75,6 +75,4 @@ from (select e0.channels from endpoints e0 where e0.id = $endpoint offset 0) e
 where p.endpoint_id = $endpoint
   and (p.turned_off_at is not null and p.enabled_at <= $recovery_started_at) is true
   and greatest(p.turned_off_at, p.dismissed_until) >= $since
-  and ($only_turned_off::boolean or p.final_channels = e.channels and p.began_without_channels = (e.channels = '{}'))
-  -- 0.13.0 ignores `turned_off_since`, and may have taken some of the steps. Remove in 0.15.0.
-  and (oldest_running_schema() < release_schema('0.14.0')) is not true;
+  and ($only_turned_off::boolean or p.final_channels = e.channels and p.began_without_channels = (e.channels = '{}'));

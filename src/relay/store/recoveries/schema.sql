@@ -40,8 +40,11 @@ create table recovery_tasks (
     holds_order boolean not null default false,  -- While true, the endpoint's parked deliveries stay parked.
     next_step_at timestamptz not null default now(),
     failures integer not null default 0,  -- The consecutive steps that failed.
-    last_error text
+    last_error text,
+    has_older_steps boolean not null default false  -- See note_older_recovery_step. Remove in 0.15.0.
 );
 create index recovery_tasks_of_recovery on recovery_tasks (recovery_id, failures);
 create index recovery_tasks_of_tenant on recovery_tasks (tenant, next_step_at);
 create index recovery_tasks_holding on recovery_tasks (endpoint_id) where holds_order;
+create trigger recovery_tasks_older_step before update on recovery_tasks
+    for each row execute function note_older_recovery_step();
