@@ -115,6 +115,18 @@ async def test_other_channels_must_have_matched_then_and_match_now(harness):
     assert await accept(harness, endpoint) == {passed["eu"]}
 
 
+async def test_accepted_offer_does_not_return_with_a_new_event_type(harness):
+    endpoint = await harness.create(when_disabled="skip", event_types=["invoice.paid"])
+    await act(harness, endpoint, "disable")
+    passed, _ = await post(harness), await post(harness, event_type="refund")
+    await act(harness, endpoint, "resume")
+    assert await accept(harness, endpoint) == {passed}
+
+    await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": ["invoice.paid", "refund"]})
+
+    assert (await harness.get("/v1/signals?check_turned_off=true")).json()["passed_events"] == []
+
+
 async def test_doctor_makes_the_offer_until_a_dismissal(harness, organization):
     organization.act_in("ada")
     endpoint = await harness.create(when_disabled="skip")
