@@ -156,6 +156,18 @@ async def test_dismissal_ends_the_offer_of_the_events_so_far(harness):
     assert set(await pending(harness, endpoint)) == {kept}
 
 
+async def test_dry_run_and_audit_log_count_what_a_dismissal_drops(harness):
+    endpoint = await harness.create(when_disabled="skip")
+    await act(harness, endpoint, "disable")
+    await post(harness), await post(harness)
+
+    preview = (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/dismiss", {"dry_run": True})).json()
+    dismissal = await call(harness, endpoint, "dismiss")
+
+    (entry,) = (await harness.get("/v1/audit?action=endpoint.dismiss")).json()["data"]
+    assert (preview["dismissed"], dismissal["dismissed"], entry["details"]["count"]) == (2, 2, 2)
+
+
 @pytest.mark.parametrize("is_sent", [True, False])
 async def test_offer_that_is_too_large_to_count_ends_too(harness, is_sent):
     endpoint = await harness.create(when_disabled="skip", event_types=["invoice.paid"])

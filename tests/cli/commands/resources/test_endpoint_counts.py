@@ -44,6 +44,14 @@ def test_dismissing_counts_the_skipped_events(relay, shell):
     assert shell.run_json("endpoints", "dismiss", "dismisser", "--failed")["dismissed"] == 1
 
 
+def test_dismissing_counts_the_events_that_passed_a_turned_off_endpoint(shell):
+    create(shell, "turned-off")
+    shell.run_json("endpoints", "disable", "turned-off")
+    send_three(shell, "turned-off")
+    shell.run_json("endpoints", "resume", "turned-off")
+    assert run_on_terminal(shell, "endpoints", "dismiss", "turned-off", typed=b"y\n").split().count("3") == 2
+
+
 def test_dead_letter_commands_say_what_they_leave_out(relay, shell):
     skip_three(relay, shell, "left-out")
     for command in (
