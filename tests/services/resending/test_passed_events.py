@@ -105,14 +105,14 @@ async def test_endpoint_that_is_pinned_while_turned_off_gets_the_unlabeled_event
     assert await accept(harness, endpoint) == {unlabeled, own}
 
 
-async def test_other_channels_must_have_matched_then_and_match_now(harness):
+async def test_offer_follows_the_channels_at_the_time(harness):
     endpoint = await harness.create(when_disabled="skip", channels=["eu", "asia"])
     await act(harness, endpoint, "disable")
     passed = {channel: await post(harness, channel) for channel in ("eu", "us", "asia")}
     await act(harness, endpoint, "resume")
     await move(harness, endpoint, "eu", "us")
 
-    assert await accept(harness, endpoint) == {passed["eu"]}
+    assert await accept(harness, endpoint) == {passed["eu"], passed["asia"]}
 
 
 async def test_accepted_offer_does_not_return_with_a_new_event_type(harness):

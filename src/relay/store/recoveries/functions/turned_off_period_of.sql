@@ -20,17 +20,16 @@ language sql stable as $$
         where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
     ) j
     cross join lateral (
-        select e0.tenant, e0.channels, coalesce(p.final_channels, e0.channels) as final_channels
+        select e0.tenant, coalesce(p.final_channels, e0.channels) as final_channels
         from endpoints e0 where e0.id = p_endpoint offset 0
     ) e
     where (r.rules_version < lower(p.rules_versions)) is not true
       -- An older row's range can end before the period does.
       and (p.enabled_at is null or r.rules_version <@ p.rules_versions or r.id < first_id_at(p.enabled_at + interval '1 ms'))
-      and case when j.source = 'relay:operations' then true
-               -- With default channels, an endpoint that was pinned later still needs the events from before.
-               when has_default_channels(e.tenant)
-               then e.final_channels = '{}' or e.final_channels && j.channels or j.channels = '{}' and p.began_without_channels
-               else (e.final_channels = '{}' or e.final_channels && j.channels)
-                    and (e.channels = '{}' or e.channels && j.channels) end
+      and (j.source = 'relay:operations'
+           or e.final_channels = '{}'
+           or e.final_channels && j.channels
+           -- With default channels, an endpoint that was pinned meanwhile still needs the events from before.
+           or j.channels = '{}' and p.began_without_channels and has_default_channels(e.tenant))
     order by p.disabled_at desc limit 1
 $$;
