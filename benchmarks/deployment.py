@@ -23,7 +23,7 @@ from relay.embedded.credentials import SUPERUSER, read_credentials
 from relay.embedded.layout import ServerPaths
 from relay.embedded.replication.replicas import EmbeddedReplicas
 from relay.extras.loadtest.generator.client import encode_request
-from relay.extras.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment
+from relay.extras.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment, bench_environment
 from relay.extras.loadtest.processes import ChildProcess
 from relay.extras.loadtest.scenarios.steady import free_port, wait_until_ready
 from relay.store.encryption.vault import new_key
@@ -62,6 +62,7 @@ class Deployment:
     calls_dir: Path | None = None
     url: str = ""
     key: str = ""
+    quorum: int = 1
     services: dict[str, ChildProcess] = field(default_factory=dict)
     embedded_pid: int | None = None
     """The process ID of the PostgreSQL server that runs below `relay up`, after `up`."""
@@ -79,19 +80,27 @@ class Deployment:
             if await asyncio.to_thread(migration.process.wait, TIMEOUT_SECONDS):
                 raise RuntimeError("relay migrate failed")
 
+    async def use_quorum(self) -> None:
+        """Move to a new database of three servers, with a quorum of two. Call it before `start`, and use no `Meter`."""
+        settings, self.quorum = self.env.settings, 2
+        self.env = self.stack.enter_context(bench_environment(progress, servers=3, quorum=self.quorum))
+        self.env.settings = settings
+        await self.migrate(self.version)
+        self.sql = await self.connect()
+
     async def start(self, *, gateways: int = GATEWAY_WORKERS, dispatchers: int = DISPATCHER_WORKERS) -> None:
         """Start the services with these numbers of workers, and wait until they are ready. `dispatchers` may be 0."""
         bind = f"127.0.0.1:{free_port()}"
         self.url = f"http://{bind}"
         if self.version.single_process:
-            if (gateways, dispatchers) != (GATEWAY_WORKERS, DISPATCHER_WORKERS):
+            if (gateways, dispatchers) != (GATEWAY_WORKERS, DISPATCHER_WORKERS) or self.quorum > 1:
                 raise RuntimeError(NEEDS_PROCESSES)
             command = self.env.command("up", "--single-process", RELAY_BIND=bind, RELAY_METRICS_BIND="127.0.0.1:0")
             self.services[SINGLE_PROCESS] = self.stack.enter_context(command)
         else:
             if dispatchers:
                 self.start_dispatcher(dispatchers)
-            self.services["gateway"] = self.stack.enter_context(self.env.gateway(bind, gateways))
+            self.services["gateway"] = self.stack.enter_context(self.env.gateway(bind, gateways, quorum=self.quorum))
         await self.wait_until_ready("/readyz" if dispatchers else "/healthz")
 
     async def up(self, **settings: str) -> None:
@@ -116,7 +125,7 @@ class Deployment:
         await self.monitor.execute(_CREATE_EXTENSION)
 
     def start_dispatcher(self, workers: int = DISPATCHER_WORKERS) -> None:
-        self.services["dispatcher"] = self.stack.enter_context(self.env.dispatcher(workers))
+        self.services["dispatcher"] = self.stack.enter_context(self.env.dispatcher(workers, quorum=self.quorum))
 
     def service(self, name: str) -> ChildProcess:
         """Return the process that runs the `gateway` or the `dispatcher`."""
@@ -239,7 +248,7 @@ async def deploy(
                 env.settings |= {"PYTHONPATH": str(COUNTING), "BENCH_CALLS_DIR": str(relay.calls_dir)}
             yield relay
         except Exception:
-            for log in sorted(env.directory.glob("*.log")):
+            for log in sorted(relay.env.directory.glob("*.log")):
                 progress(f"{log.name} of {version.name}:\n{log.read_text()[-3000:]}")
             raise
 

@@ -173,3 +173,14 @@ async def test_scenario_with_its_own_sql_fits_the_schema(name):
     results = await run_scenario(scenario, [WORKING_TREE], rounds=1, scale=0.002, count_calls=False)
     (headline,), *_ = results[case]["current"].values()
     assert headline > 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("case", "figure"), [("cost", "acks and receipt: statements, times plain"), ("quorum", "time to 202 p50, ms")]
+)
+async def test_services_scenario_follows_events_to_their_closed_receipts(case, figure):
+    scenario = find_scenarios()["services"].with_cases({case})
+    results = await run_scenario(scenario, [WORKING_TREE], rounds=1, scale=0.01, count_calls=False)
+    (value,) = results[case]["current"][figure]
+    assert value > 0
