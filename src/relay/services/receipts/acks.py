@@ -36,6 +36,7 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
         actor=ctx.caller.actor,
         endpoint_id=ctx.caller.endpoint,
         author=ctx.author if given.manual else None,
+        credentials_version=ctx.version_to_check,
     )
     ack = await ctx.deps.ack_batcher.acknowledge(request)
     if ack is None:
