@@ -16,7 +16,6 @@ import time
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 
 import httpx
@@ -140,7 +139,7 @@ async def _set_up(relay: Deployment) -> Services:
         endpoint = await relay.add_endpoint(f"{inbox.url}/{name}", event_types=[PROVEN_TYPE], ack="explicit")
         consumers[endpoint] = client(await new_key(name, "consume", endpoint=endpoint))
     await relay.call("PUT", f"/v1/schemas/{PROVEN_TYPE}/v1", SCHEMA)
-    fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path(certificate).read_text())).hexdigest()
+    fingerprint = hashlib.sha256(anonymous_tls.get_ca_certs(binary_form=True)[0]).hexdigest()
     source = {"name": SOURCE, "auth": ["mtls", "hmac"], "certificate_subject": f"sha256:{fingerprint}"}
     secret = (await relay.call("POST", "/v1/sources", source))["secret"]
     plain_producer = client(await new_key("shop", "ingest"), relay.url, None)
