@@ -92,7 +92,9 @@ async def test_verify_accounts_for_acked_dead_letters(installation: Installation
             if discarded:
                 assert client.post("/v1/dead-letters/discard", json={}).json()["count"] == len(FAILING_ENDPOINTS)
             for delivery in client.get(f"/v1/receipts/{receipt}").json()["deliveries"]:
-                acked = client.post(f"/v1/receipts/{receipt}/acks", json={"delivery_id": delivery["id"]})
+                acked = client.post(
+                    f"/v1/receipts/{receipt}/acks", json={"delivery_id": delivery["id"], "manual": True}
+                )
                 assert acked.is_success, acked.text
             assert client.get(f"/v1/receipts/{receipt}").json()["outcome"] == "delivered"
     report = await verify(installation)
