@@ -5,8 +5,9 @@ import json
 
 from relay.domain.delivery.pull import expired_attempt
 from relay.store.queue.pull import PullQueue
-from tests.gateway.api.harness import ENDPOINTS, JSON
+from tests.gateway.api.harness import DEADLINE, ENDPOINTS, JSON
 from tests.support.asgi import call
+from tests.support.installation import eventually
 
 
 def connected(app):
@@ -44,6 +45,16 @@ class Consumer:
         reply = await self.call("receive", **options)
         assert reply.status == 200, reply
         return reply.json()["data"]
+
+    async def start_waiting(self, *headers):
+        """Return the task of a `receive` call that has begun to wait."""
+        task = asyncio.create_task(self.call("receive", *headers, wait_seconds=DEADLINE))
+
+        async def is_waiting_or_done():
+            return self.harness.api.state.deps.pull_watcher.waiting or task.done()
+
+        await eventually(is_waiting_or_done, DEADLINE, "the receive waits")
+        return task
 
     async def settle(self, verb, *items, **options):
         """Call `ack`, `nack` or `extend` with the items' leases."""

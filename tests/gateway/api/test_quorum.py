@@ -140,6 +140,18 @@ async def test_receive_needs_quorum_and_uses_no_attempt(
     assert [each["attempt"] for each in await consumer.receive()] == [1]
 
 
+@pytest.mark.parametrize("quorum", [1, 2])
+async def test_ack_of_a_lease_waits_for_standbys(harness, cluster, cluster_database, quorum):
+    consumer = await Consumer.create(harness)
+    await harness.post_event()
+    (item,) = await consumer.receive()
+    async with Harness.start(cluster.dsn(cluster_database), quorum=quorum, quorum_seconds=0.25) as other:
+        cluster.freeze()
+        reply = await Consumer(other, consumer.id).call("ack", leases=[item["lease"]])
+        cluster.thaw()
+    assert (reply.status, reply.json()["detail"]) == (503, _UNCONFIRMED.detail)
+
+
 @pytest.mark.parametrize(
     ("path", "body"), [("/v1/tenants", {"name": "Ada", "uid": "ada"}), (ENDPOINTS, {"url": URL, "name": "ledger"})]
 )

@@ -14,6 +14,7 @@ from tests.services.failures.disabling import disable
 from tests.services.sources.management import authenticate, create_source
 from tests.services.sources.rejections import send
 from tests.support.asgi import call
+from tests.support.pull import Consumer
 
 NAMES = {each.text: each.name for each in statements.load().values()}
 
@@ -101,3 +102,20 @@ async def test_vendor_event_with_a_new_id_costs_only_its_append(harness):
     await statements_of(b'{"id": 1}')
     assert await statements_of(b'{"id": 2}') == ["append_events"]
     assert await statements_of(b'{"id": 2}') == ["append_events", "review_duplicate"]
+
+
+@pytest.mark.parametrize("fields", [{}, {"retry": {"max_attempts": 2}}], ids=["plain", "own retry policy"])
+async def test_delivery_to_a_waiting_pull_consumer(harness, fields):
+    """The poll is shared, and repeats until the event arrives, so its count depends on time."""
+
+    async def deliver():
+        waiting = await consumer.start_waiting()
+        await harness.post_event()
+        assert await consumer.settle("ack", *(await waiting).json()["data"]) == {"applied": 1, "stale": 0}
+
+    await authenticate(harness)
+    consumer = await Consumer.create(harness, **fields)
+    await deliver()
+    of_others = ("ready_endpoints", "append_one_event", "select pg_notify($1, $2)")
+    sent = [name for name in await sent_by(harness, deliver()) if name not in of_others]
+    assert sent == ["lease_deliveries", "lease_deliveries", "credit_acks", "record_successes"]

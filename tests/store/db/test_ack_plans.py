@@ -7,7 +7,7 @@ import pytest
 from relay.domain.delivery.acks import AckedVia
 from relay.domain.delivery.pull import PullLease, acked_attempt
 from relay.store.queue.acks import AckRequest, AckStore
-from relay.store.queue.pull import PullQueue
+from relay.store.queue.pull import PullAccess, PullQueue
 from tests.store import bulk
 from tests.store.db.sessions import profiled_session
 from tests.store.harness import TENANT
@@ -40,8 +40,8 @@ async def ack_by_name(harness, row):
 
 
 async def ack_lease(harness, row):
-    lease = PullLease(row["id"], row["id"])
-    (leased,) = await PullQueue(harness.database).credit_acks(row["endpoint_id"], [lease], "key:billing")
+    access, lease = PullAccess(TENANT, row["endpoint_id"], None), PullLease(row["id"], row["id"])
+    (leased,) = await PullQueue(harness.database).credit_acks(access, [lease], "key:billing")
     assert (await harness.record(acked_attempt(leased))).closed
 
 
@@ -52,7 +52,7 @@ async def extend_lease(harness, row):
 async def add_rows(harness, *, endpoints, deliveries, since):
     async with harness.database.connection() as connection:
         await bulk.enqueue(connection, deliveries, await bulk.add_endpoints(connection, endpoints), since=since)
-        await connection.execute("update endpoints set ack = 'explicit'")
+        await connection.execute("update endpoints set ack = 'explicit', transport = 'pull'")
 
 
 async def blocks_by_call(session):

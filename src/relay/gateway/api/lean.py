@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from typing import NamedTuple
 
 from pydantic import BaseModel, ValidationError
@@ -18,10 +19,13 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.domain import ids
 from relay.gateway.api.authorization import replay_body
+from relay.gateway.api.routing import wait_for_disconnect
 from relay.services.context import Client
 from relay.services.customer_uids import add_uids
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import parse_id
+from relay.services.pull import service as pull
+from relay.services.pull.models import LeasesGiven, ReceiveOptions
 from relay.services.receipts.acks import acknowledge
 from relay.services.receipts.models import AckGiven
 from relay.services.receipts.service import get_receipt
@@ -37,24 +41,35 @@ _MAX_BODY_BYTES = 1024
 
 
 class LeanRoute(NamedTuple):
-    """An operation. `call` gets the path's ID and the request's body."""
+    """An operation. `call` gets the path's ID, the request's body, and the source of its later ASGI messages."""
 
     method: str
     path: re.Pattern[str]
-    call: Callable[[Client, str, bytes], Awaitable[BaseModel]]
+    call: Callable[[Client, str, bytes, Receive], Awaitable[BaseModel]]
 
 
-def _acknowledge(client: Client, receipt: str, body: bytes) -> Awaitable[BaseModel]:
+def _acknowledge(client: Client, receipt: str, body: bytes, _: Receive) -> Awaitable[BaseModel]:
     return acknowledge(client, parse_id(ids.RECEIPT, receipt), AckGiven.model_validate_json(body))
 
 
-def _get_receipt(client: Client, receipt: str, _: bytes) -> Awaitable[BaseModel]:
+def _get_receipt(client: Client, receipt: str, _body: bytes, _receive: Receive) -> Awaitable[BaseModel]:
     return get_receipt(client, parse_id(ids.RECEIPT, receipt))
+
+
+def _receive_deliveries(client: Client, endpoint: str, body: bytes, receive: Receive) -> Awaitable[BaseModel]:
+    options = ReceiveOptions.model_validate_json(body)
+    return pull.receive(client, parse_id(ids.ENDPOINT, endpoint), options, partial(wait_for_disconnect, receive))
+
+
+def _ack_leases(client: Client, endpoint: str, body: bytes, _: Receive) -> Awaitable[BaseModel]:
+    return pull.ack(client, parse_id(ids.ENDPOINT, endpoint), LeasesGiven.model_validate_json(body))
 
 
 ROUTES = (
     LeanRoute("POST", re.compile("/v1/receipts/([^/]+)/acks"), _acknowledge),
     LeanRoute("GET", re.compile("/v1/receipts/(rcp_[^/]+)"), _get_receipt),
+    LeanRoute("POST", re.compile("/v1/endpoints/([^/]+)/receive"), _receive_deliveries),
+    LeanRoute("POST", re.compile("/v1/endpoints/([^/]+)/ack"), _ack_leases),
 )
 
 
@@ -75,7 +90,7 @@ class LeanRoutes:
         route, path_id = found
         body = await self._bodies.read(scope[ErrorMiddleware.REQUEST_BODY]) if route.method == "POST" else b""
         try:
-            result = await route.call(client, path_id, body)
+            result = await route.call(client, path_id, body, receive)
             await add_uids(client, result)
         except (ProblemError, ValidationError) as error:
             if isinstance(error, ProblemError) and error.problem.kind.status >= 500:
