@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 from uuid import UUID
 
@@ -15,9 +15,11 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.gateway.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.services.waiting import Watcher
+from relay.store.db.database import Database
+from relay.store.db.pool import borrowing_for
 from relay.store.history.receipts import ReceiptReader
 from relay.web.problems import ProblemError
-from tests.gateway.api.harness import DEADLINE, Harness
+from tests.gateway.api.harness import DEADLINE, Harness, new_id
 from tests.support.asgi import served
 from tests.support.runtime import real_runtime
 
@@ -174,3 +176,28 @@ async def test_too_many_waiters_are_rejected(harness: Harness) -> None:
     disconnected.set_result(None)
     await first
     await watcher.until_ready(receipt, tenant="a", seconds=0, gone=disconnected)
+
+
+async def test_tenant_whose_queries_are_stuck_does_not_stop_the_poll_that_it_started(harness: Harness) -> None:
+    await harness.create()
+    closed = UUID(hex=(await harness.post_event())["receipt_id"][4:])
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    database = await Database.connect(harness.dsn, name="api", size=3)
+    watcher = Watcher(ReceiptReader(database).closed_among, runtime=real_runtime(), is_draining=never)
+    gone = asyncio.get_running_loop().create_future()
+
+    async with AsyncExitStack() as stack:
+        stack.push_async_callback(database.close)
+        with borrowing_for("busy"):
+            for _ in range(2):  # This is the tenant's whole share.
+                await stack.enter_async_context(database.connection())
+            first = asyncio.create_task(watcher.until_ready(new_id(), tenant="busy", seconds=DEADLINE, gone=gone))
+        await asyncio.sleep(0)  # Let it start the poll.
+
+        is_ready = await watcher.until_ready(closed, tenant="quiet", seconds=DEADLINE / 2, gone=gone)
+
+        poller = running_poller()
+        gone.set_result(None)
+        await first
+    await poller
+    assert is_ready
