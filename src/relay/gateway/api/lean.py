@@ -88,20 +88,19 @@ class LeanRoutes:
             await self._app(scope, receive, send)
             return
         route, path_id = found
+        mark_authenticated(scope)  # Otherwise, a flood of anonymous connections could displace a long poll.
         body = await self._bodies.read(scope[ErrorMiddleware.REQUEST_BODY]) if route.method == "POST" else b""
         try:
             result = await route.call(client, path_id, body, receive)
             await add_uids(client, result)
         except (ProblemError, ValidationError) as error:
             if isinstance(error, ProblemError) and error.problem.kind.status >= 500:
-                mark_authenticated(scope)
                 raise
             if body:
                 receive = replay_body(body, receive)
                 scope[ErrorMiddleware.REQUEST_BODY] = RequestBody.from_scope(scope, receive)
             await self._app(scope, receive, send)
             return
-        mark_authenticated(scope)
         response = HttpResponse(200, JSON, result.model_dump_json(by_alias=True).encode())
         await send({"type": "http.response.start", "status": response.status, "headers": response.all_headers()})
         await send({"type": "http.response.body", "body": response.body})
