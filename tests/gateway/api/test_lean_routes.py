@@ -6,9 +6,12 @@ from contextlib import contextmanager
 
 import pytest
 
+from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services import waiting
+from relay.services.receipts.diagnosis import diagnose
+from relay.services.receipts.views import show_receipt
 from tests.gateway.api.harness import DEADLINE, JSON
 from tests.support.asgi import call
 from tests.support.credentials import TENANT, bearer
@@ -105,6 +108,39 @@ async def test_receipt_has_the_general_response(harness, admin, ending):
         assert lean.json() | {"diagnosis": None} == general.json() | {"diagnosis": None}
     else:
         same(lean, general)
+
+
+@pytest.mark.parametrize("ending", ["response", "manual", "canceled", "removed", "erased", "no subscribers"])
+async def test_one_statement_reads_what_several_would(harness, ending):
+    endpoint = await harness.create(name="ledger")
+    await harness.create(name="other", event_types=["invoice.paid"])
+    if ending == "no subscribers":
+        await harness.send("PATCH", "/v1/tenants/acct_default", {"unrouted": "close"})
+        await harness.send("PATCH", f"/v1/endpoints/{endpoint['id']}", {"event_types": ["invoice.paid"]})
+    receipt = (await harness.post_event("user.made" if ending == "no subscribers" else "invoice.paid"))["receipt_id"]
+    await ack(harness, receipt, body=b'{"consumer": "other", "manual": true}')
+    if ending == "canceled":
+        (pending,) = await harness.sql("select id from deliveries where status = 'pending'")
+        await harness.send("POST", f"/v1/deliveries/{pending['id']}/cancel")
+    elif ending == "manual":
+        await ack(harness, receipt, body=b'{"consumer": "ledger", "manual": true}')
+    elif ending != "no subscribers":
+        await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=0.0, reason="HTTP 503")
+        await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    if ending == "removed":
+        await harness.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
+    if ending == "erased":
+        await harness.send("DELETE", f"/v1/receipts/{receipt}/payload")
+    key = ids.parse(ids.RECEIPT, receipt)
+
+    with statements(harness) as borrowed:
+        in_one = await harness.receipts.get(TENANT, key)
+    in_several = await harness.receipts.get_with_history(TENANT, key)
+
+    assert in_one.outcome is not None
+    assert len(borrowed) == 1
+    assert show_receipt(in_one, confirmed_by_commit=True) == show_receipt(in_several, confirmed_by_commit=True)
+    assert diagnose(in_one, in_one.evidence) == diagnose(in_several, in_several.evidence)
 
 
 async def test_organization_finds_its_customers_receipt(harness):

@@ -1,5 +1,4 @@
 -- A receipt with its event's details, but without the payload.
--- Idioms (docs/internals/sql.md): unmerged query.
 select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.reason::text as reason,
        r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, r.deliver_at, j.event_id, j.type, j.schema, j.tenant,
        shown_source(j.type, j.source) as source, is_test_event(j.source) or is_source_test(j.forwarded) as is_test,
@@ -8,10 +7,6 @@ select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.re
        jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-query")[1]') #>> '{}' as query,
        r.expected = 0 and names_no_customer(r.id) as names_no_customer, is_sealed(r.id),
        is_from_vendor(j.tenant, j.source, j.received_at, j.forwarded),
-       exists (
-           select from (select e0.id from endpoints e0 where e0.tenant = r.tenant and e0.removed_at is null offset 0) e
-           where exists (select from disabled_periods p where p.endpoint_id = e.id and p.turned_off_at is not null offset 0)
-             and exists (select from turned_off_period_of(e.id, r.id))
-       ) as has_passed_endpoint
+       has_passed_endpoint(r.tenant, r.id)
 from receipts r join journal j on j.day = $journal_day and j.receipt_id = r.id
 where r.tenant = $tenant and r.id = $id and r.void_at is null
