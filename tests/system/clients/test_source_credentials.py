@@ -7,12 +7,14 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass
+from datetime import timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
 import httpx
 import psycopg
 import pytest
+from cryptography import x509
 
 from relay.api_client import source_auth
 from relay_client import AsyncRelay, AuthenticationError, Event, Relay, _operations, outbox
@@ -199,6 +201,22 @@ def test_commands_name_a_wrong_setting(billing, change, named):
         assert result.returncode != 0
         assert named in result.stderr
         assert "Traceback" not in result.stderr
+
+
+def test_commands_say_that_the_certificate_has_expired(billing, application_db):
+    expired = ClientCA(billing.installation.directory, "old").issue(
+        "billing.example.com", begins=-timedelta(days=9), ends=-timedelta(days=2)
+    )
+    change = {"RELAY_CLIENT_CERT": str(expired.certificate), "RELAY_CLIENT_KEY": str(expired.key)}
+    billing.installation.environment |= change
+    sql_enqueue(application_db, type="a", payload="1")
+    forward = ("-m", "relay_client", "forward", "--once", "--database-url", billing.installation.dsn)
+    day = x509.load_der_x509_certificate(expired.der).not_valid_after_utc.date()
+
+    for result in (billing.installation.run("send", "a"), billing.run_python(*forward, **change)):
+        assert result.returncode != 0
+        assert f"expired at {day}" in result.stderr
+        assert "relay up" not in result.stderr
 
 
 async def test_both_outbox_forwarders(billing, application_db):

@@ -14,6 +14,7 @@ from typing import NoReturn
 import httpx
 
 from relay_client import Relay, RelayError, inbox, outbox
+from relay_client._certificate import CertificateClient
 from relay_client._operations import counted, log
 
 _PROGRAM = "relay-outbox"
@@ -121,7 +122,7 @@ def _forward(args: argparse.Namespace) -> None:
         raise ValueError("Set both RELAY_SOURCE and RELAY_SOURCE_SECRET, or neither.")
     if not (api_key or source or _variable("RELAY_CLIENT_CERT")):
         log.warning("RELAY_API_KEY is not set. If Relay returns 401, set it to a key with the `ingest` scope.")
-    with httpx.Client(verify=_tls_context(args.url)) as http:
+    with CertificateClient(_tls_context(args.url), _variable("RELAY_CLIENT_CERT")) as http:
         relay = Relay(args.url, api_key, http_client=http, source=source, signing_secret=secret)
         log.info("Forwarding the outbox.")
         options = {"once": args.once, "batch_size": args.batch_size, "poll_seconds": args.poll_seconds}
