@@ -118,6 +118,7 @@ def test_bound_key_sends_as_source_with_its_own_scopes() -> None:
 INVALID = AuthFailure(AuthFailureReason.INVALID)
 UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
 MISSING = AuthFailure(AuthFailureReason.MISSING)
+MIXED = AuthFailure(AuthFailureReason.MIXED)
 
 
 @pytest.mark.parametrize(
@@ -129,8 +130,8 @@ MISSING = AuthFailure(AuthFailureReason.MISSING)
         (with_bearer("old"), INVALID),  # A signing secret is not a bearer token.
         (PresentedCredentials(signed=("unknown", NEW)), UNSIGNED),
         (PresentedCredentials(signed=("billing", UUID(int=9))), UNSIGNED),
-        (with_bearer("of_another", signed=SIGNED), INVALID),
-        (with_bearer("of_none", signed=SIGNED), INVALID),
+        (with_bearer("of_another", signed=SIGNED), MIXED),
+        (with_bearer("of_none", signed=SIGNED), MIXED),
         (with_bearer("orphan"), INVALID),
     ],
 )
