@@ -218,3 +218,9 @@ def test_vendors_routing_follows_its_options(overrides):
 def test_large_filters_that_apply_to_every_source_limit_the_check(source, is_complete):
     endpoints = {str(n): EndpointRouting(str(n), source, filter={"id": "x" * 4_000}) for n in range(50)}
     assert TenantRouting({"live": LIVE}, endpoints).is_complete is is_complete
+
+
+def test_only_a_vendor_needs_an_endpoint_that_names_it():
+    (application,) = TenantRouting({"billing": SourceRouting("billing")}, {}).warnings()
+    (vendor,) = TenantRouting({"shop": SourceRouting("shop", "shopify", "shopify")}, {}).warnings()
+    assert ("this source" in application, "this source" in vendor) == (False, True)
