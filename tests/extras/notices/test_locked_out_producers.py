@@ -67,6 +67,18 @@ async def test_a_forbidden_type_is_reported_until_it_is_accepted(harness, team, 
     assert await hear() == RECOVERED
 
 
+async def test_each_remedy_follows_its_producer(harness, team, hear):
+    await create_source(harness, auth=["hmac"])
+    shipping = await create_source(harness, "warehouse", auth=["bearer"], event_types=["shipment.*"])
+    for _ in range(5):
+        await publish(harness, signed_with="old")
+        await publish(harness, bearer(shipping["secret"]))
+    assert await hear(2) == FAILING
+    blocks = team.notice["text"].split("\n\n")
+    assert any("billing" in block and "clock" in block and "warehouse" not in block for block in blocks)
+    assert any("warehouse" in block and "event_types" in block and "billing" not in block for block in blocks)
+
+
 async def test_an_expiring_certificate_is_reported_until_a_new_one_publishes(harness, hear, authority):
     await create_source(harness, auth=["mtls"], certificate_subject=SUBJECT)
     expiring = certificate_header(authority, days_old=87, days_left=3)

@@ -202,7 +202,9 @@ def test_only_the_team_sees_a_customers_uid():
 
 @pytest.mark.parametrize("kind", [Kind.UNROUTED_EVENTS, Kind.UNROUTED_EVENTS_CLEARED])
 def test_placeholder_in_a_command_is_explained(kind):
-    lines = write(TEAM, kind, WatchedSource(uuid4(), "stripe", START, "acct_default")).text.splitlines()
+    lines = write(
+        TEAM, kind, WatchedSource(uuid4(), "stripe", START, "acct_default", provider="stripe")
+    ).text.splitlines()
     assert [line.startswith("  relay") for line in lines if "HANDLER" in line] == [True, False]
 
 
