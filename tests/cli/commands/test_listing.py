@@ -7,6 +7,7 @@ import re
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
+import httpx
 import pytest
 
 from relay.wording.disk import HISTORY_OMITTED
@@ -121,7 +122,7 @@ def test_lists_endpoint_deliveries_and_shows_attempts(relay: Service, shell: She
 
     shown = run_on_terminal(shell, "deliveries", "list", "--endpoint", "backlog")
     event = r"backlog\.second +evt_\S+"
-    assert re.search(rf"{listed[0]['id']} +{receipts[1]} +{event} +dead +1 +(?:- +)*permanent_failure", shown)
+    assert re.search(rf"{listed[0]['id']} +{receipts[1]} +{event} +dead +(?:- +)?1 +(?:- +)*permanent_failure", shown)
     shown = run_on_terminal(shell, "deliveries", "show", listed[0]["id"])
     assert re.search(r" 1 +0 +permanent.* 400 ", shown)
 
@@ -208,3 +209,13 @@ def test_endpoint_list_shows_open_circuit_breaker(offline: Shell) -> None:
         shown = run_on_terminal(offline, "endpoints", "list")
     assert "breaker" in shown
     assert "active" not in shown
+
+
+def test_delivery_list_shows_a_manual_ack(relay: Service, shell: Shell) -> None:
+    url = receiver_url(relay, "/ok")
+    shell.run_json("endpoints", "create", url, "--name", "audited", "--type", "audited.*", "--delay", "1h")
+    receipt = send_event(shell, "audited.first")
+    ack = {"consumer": "audited", "manual": True}
+    httpx.post(f"{relay.url}/v1/receipts/{receipt}/acks", json=ack, trust_env=False).raise_for_status()
+
+    assert re.search(r"delivered +manual", run_on_terminal(shell, "deliveries", "list", "--endpoint", "audited"))
