@@ -66,4 +66,4 @@ def test_delay_reaches_the_api_as_whole_seconds(relay, shell):
 
     assert shell.run_json(*create, "--delay", "2m")["delay_seconds"] == 120
     assert shell.run_json("endpoints", "update", "delayed", "--delay", "30")["delay_seconds"] == 30
-    assert b"--reset delay" in shell.run("endpoints", "update", "delayed", "--delay", "0").stderr
+    assert b"--unset delay" in shell.run("endpoints", "update", "delayed", "--delay", "0").stderr

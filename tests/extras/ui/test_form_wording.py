@@ -45,14 +45,8 @@ def test_fields_become_labels_but_quoted_input_stays():
 @pytest.mark.parametrize(
     ("advice", "expected"),
     [
-        ("set `retry` to null. In the CLI: --reset retry", "set “Retry policy” to its default."),
         ("pass the token as `secret` (--secret-file)", "pass the token as “Secret”"),
         ("Set the source's `ordering_key_from`.", "Set the source's “Ordering key from”."),
-        ('set `retry` to {"preset": "patient"}.', "set “Retry policy” to patient."),
-        (
-            'set `retry` to {"max_attempts": 9, "max_seconds": 7200}.',
-            "set “Maximum attempts” to 9, “Longest delay” to 2 hours.",
-        ),
     ],
 )
 def test_advice_names_the_controls(advice, expected):

@@ -448,3 +448,20 @@ async def test_pasted_key_file_is_saved_and_never_shown(harness, browser):
     created = await browser.post(NEW, fields)
     assert (created.status, key_fragment() in created.markup) == (200, False)
     assert (await only_endpoint(harness))["gcp"] == {"service_account_key": "***", "endpoint_url": None}
+
+
+async def test_edit_form_shows_a_preset_with_its_limit_and_keeps_both(harness, browser):
+    retry = {"preset": "patient", "max_attempts": 3}
+    endpoint = await harness.relay.create(url=URL, retry=retry)
+    page = await browser.get(f"{PATH}/{endpoint['id']}/edit")
+    assert "custom-retry" not in page.markup  # This class hides the limits.
+    assert "3 attempts over 5 minutes" in page.text
+    for fields, expected in (
+        ({"name": "renamed"}, retry),
+        ({"max_attempts": "4"}, retry | {"max_attempts": 4}),
+        ({"max_attempts": ""}, {"preset": "patient"}),
+        ({"retry": "own", "max_attempts": "5"}, retry | {"max_attempts": 5}),
+        ({"retry": "svix"}, {"preset": "svix"}),
+    ):
+        assert (await edit(browser, await get_endpoint(harness, endpoint), **fields)).status in (200, 303)
+        assert (await get_endpoint(harness, endpoint))["retry"] == expected

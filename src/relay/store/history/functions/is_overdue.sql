@@ -10,8 +10,8 @@ create or replace function is_overdue(
     select case
         when p_received_at is not null then p_received_at + p_ack_seconds * interval '1 second' <= now()
         when p_started_at is null then false
+        when p_retry ? 'window_seconds' then p_started_at + (p_retry ->> 'window_seconds')::float8 * interval '1 second' <= now()
         when p_retry ? 'preset' then p_started_at + p_preset_seconds * interval '1 second' <= now()
-        else p_started_at + coalesce((p_retry ->> 'window_seconds')::float8, p_window_seconds) * interval '1 second'
-                 <= now()
+        else p_started_at + p_window_seconds * interval '1 second' <= now()
     end
 $$;

@@ -5,8 +5,9 @@
 -- Idioms (docs/internals/sql.md): index match.
 create or replace function has_vendor_retries(e endpoints) returns boolean language sql stable as $$
     select case when coalesce(e.retry in ('{}', 'null'), true) then true
+                when e.retry ? 'preset' then to_jsonb(e) ->> 'source' is null
                 when e.retry -> 'max_attempts' <= '12' or e.retry -> 'window_seconds' <= '1800' then false
-                when e.retry ? 'preset' or e.retry ?& '{max_attempts, base_seconds, max_seconds, window_seconds}'
+                when e.retry ?& '{max_attempts, base_seconds, max_seconds, window_seconds}'
                     then to_jsonb(e) ->> 'source' is null
                 else true end
 $$;
