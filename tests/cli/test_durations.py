@@ -1,22 +1,32 @@
-"""Every option that takes seconds also takes a duration with a unit."""
+"""Every option that takes a duration has the one parser, and only the short ones accept a small bare number."""
 
 import re
 
 import click
 import pytest
 
-from relay.cli.input.durations import Seconds, WholeSeconds
+from relay.cli.input.durations import Duration, short_duration
+from relay.cli.input.endpoint_options import RETRY_NUMBERS
+from relay.cli.input.listing import TimestampType
 from relay.cli.input.tenant_settings import settings_body
+from relay.cli.input.where import read_conditions
 from relay.domain.auth.tenants import SETTINGS
+from relay.domain.endpoints.config import OPTIONS
 from scripts.docs.cli_reference import commands
 
 SUGGESTS_TIME = re.compile(r"seconds|secs|timeout|duration|interval|delay|expires.in|how long|this long", re.IGNORECASE)
+SHORT = {"--timeout", "--every", "--seconds", "--slow", "--throttle"}
+"""The timeouts, the polling interval and the load tests' durations."""
 
 
 def read(option, text):
-    if option.name in SETTINGS:
-        return settings_body({option.name: text})
-    return option.type(f"0.5:{text}" if option.metavar == "SHARE:SECONDS" else text)
+    """Return the option's value, or None if it is rejected."""
+    try:
+        if option.name in SETTINGS:
+            return settings_body({option.name: text})
+        return option.type(f"0.5:{text}" if option.metavar == "SHARE:SECONDS" else text)
+    except click.BadParameter, ValueError:
+        return None
 
 
 def takes_seconds(option):
@@ -25,18 +35,36 @@ def takes_seconds(option):
     return SUGGESTS_TIME.search(f"{option.name} {option.metavar} {option.type.name} {help_text}")
 
 
-def test_every_option_in_seconds_takes_a_unit():
+def test_every_duration_takes_a_unit_and_only_a_short_one_does_without():
     found = [(ctx, each) for ctx, command in commands() for each in command.params if takes_seconds(each)]
 
     for ctx, option in found:
-        assert read(option, "1m") == read(option, "60s") == read(option, "60"), (ctx.command_path, option.opts)
-    assert {"--timeout", "--every", "--slow", "--payload-retention"} <= {option.opts[0] for _, option in found}
+        where = (ctx.command_path, option.opts)
+        assert read(option, "30s") is not None, where
+        assert read(option, "1m") == read(option, "60s"), where
+        assert read(option, "1M") is read(option, "1.5M") is None, where
+        assert read(option, "30") == (read(option, "30s") if option.opts[0] in SHORT else None), where
+        assert read(option, "30d") == read(option, "2592000"), where
+    assert {*SHORT, "--payload-retention", "--overlap"} <= {option.opts[0] for _, option in found}
 
 
-@pytest.mark.parametrize(
-    ("kind", "text"),
-    [(Seconds(0, 60), "2m"), (Seconds(0), "nan"), (WholeSeconds(1), "1500ms"), (WholeSeconds(1), "inf")],
-)
+def test_every_time_takes_an_age_only_with_a_unit():
+    found = [each for _, command in commands() for each in command.params if isinstance(each.type, TimestampType)]
+
+    assert found
+    for option in found:
+        assert [text for text in ("30", "20261130", "1M", "1.5M", "30d") if read(option, text)] == ["30d"], option.opts
+
+
+def test_input_that_is_named_in_seconds_takes_any_number():
+    names = [*(option.name for option in OPTIONS), *(f"retry.{name}" for name in RETRY_NUMBERS)]
+    for name in (name for name in names if name.endswith("_seconds")):
+        assert read_conditions([f"{name}=30"]) == read_conditions([f"{name}=30s"]) == [(name, 30)]
+        with pytest.raises(click.BadParameter):
+            read_conditions([f"{name}=1M"])
+
+
+@pytest.mark.parametrize(("kind", "text"), [(short_duration(0, 60), "2m"), (Duration(click.IntRange(1)), "1500ms")])
 def test_a_duration_must_fit_its_option(kind, text):
     with pytest.raises(click.BadParameter):
         kind(text)
@@ -54,7 +82,7 @@ def test_update_takes_durations_and_prints_only_the_changes(relay, shell):
     assert changed_fields(*update) == ["max_age_seconds", "retry", "timeout_seconds"]
     assert changed_fields(*update) == []
     assert changed_fields(*update, "--retry", "base_seconds=1m") == ["retry.base_seconds", "retry_duration_seconds"]
-    assert changed_fields(*update) == ["retry.base_seconds", "retry_duration_seconds"]
+    assert changed_fields(*update) == []
     for token in ("old", "new"):
         assert changed_fields(*update, "--header", f"Authorization:{token}") == ["headers"]
     shown = shell.run_json(*update)
@@ -65,5 +93,5 @@ def test_delay_reaches_the_api_as_whole_seconds(relay, shell):
     create = ("endpoints", "create", f"{relay.started['receiver']}/ok", "--name", "delayed", "--type", "delayed")
 
     assert shell.run_json(*create, "--delay", "2m")["delay_seconds"] == 120
-    assert shell.run_json("endpoints", "update", "delayed", "--delay", "30")["delay_seconds"] == 30
+    assert shell.run_json("endpoints", "update", "delayed", "--delay", "30s")["delay_seconds"] == 30
     assert b"--unset delay" in shell.run("endpoints", "update", "delayed", "--delay", "0").stderr

@@ -25,14 +25,14 @@ def test_every_part_of_retry_has_an_edit():
 
 
 @pytest.mark.parametrize(("path", "status"), [("/ok", "delivered"), ("/status/408", "dead")])
-async def test_waiting_event_gets_one_more_request(shared, receiver, path, status):
+async def test_waiting_event_gets_one_more_request(running, receiver, path, status):
     edits = STRICTER | {"reset": None}
-    with api(shared.gateway) as client:
+    with api(running.gateway) as client:
         for name, retry in edits.items():
             if status == "dead" and name in ("base_seconds", "reset"):
                 continue  # These edits leave further attempts.
             fields = UNLIMITED | {"event_types": [f"{status}.{name}"], "retry": SLOW}
-            endpoint = add_endpoint(shared.gateway, receiver.url(f"/status/408/{name}-before"), **fields)
+            endpoint = add_endpoint(running.gateway, receiver.url(f"/status/408/{name}-before"), **fields)
             url = f"/v1/endpoints/{endpoint['id']}"
             client.post("/v1/events", json={"type": f"{status}.{name}"}).raise_for_status()
 

@@ -32,7 +32,7 @@ def test_terminal_shows_table(relay: Service, shell: Shell) -> None:
 
 def test_booleans_and_unset_values_are_words(relay, shell):
     endpoint = shell.run_json("endpoints", "create", receiver_url(relay, "/ok"), "--name", "worded", "--type", "worded")
-    shell.run_json("endpoints", "update", "worded", "--adaptive-concurrency", "true", "--max-age", "60")
+    shell.run_json("endpoints", "update", "worded", "--adaptive-concurrency", "true", "--max-age", "60s")
     output = run_on_terminal(
         shell, "admin", "audit", "--subject", endpoint["id"], "--action", "endpoint.change", columns=300
     )

@@ -120,6 +120,6 @@ async def test_show_quotes_a_failing_queues_error(relay, shell):
 def test_a_reset_option_is_described_in_words(relay, shell):
     url = f"{relay.started['receiver']}/ok"
     shell.run_json("endpoints", "create", url, "--name", "reset", "--type", "reset.shown", "--timeout", "3")
-    shown = run_on_terminal(shell, "endpoints", "update", "reset", "--reset", "timeout", "--max-age", "60")
+    shown = run_on_terminal(shell, "endpoints", "update", "reset", "--reset", "timeout", "--max-age", "60s")
     assert "timeout_seconds: 3.0 -> (the installation's default)" in shown
     assert "max_age_seconds: (none) -> 60" in shown
