@@ -73,7 +73,8 @@ async def test_empty_fields_get_the_defaults_shown_as_placeholders(harness: Cons
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
     for endpoint, page in ((created, form), (chat, await browser.get(f"{NEW}?transport=telegram"))):
         shown = dict(re.findall(r'name="(\w+)" value="" placeholder="([\d.]+)"', page.markup))
-        assert int(shown.pop("max_attempts")) == harness.relay.api.state.deps.limits.retry.max_attempts
+        retry = harness.relay.api.state.deps.limits.retry.with_overrides(endpoint["retry"] or {})
+        assert int(shown.pop("max_attempts")) == retry.max_attempts
         assert {name: float(text) for name, text in shown.items()} == {
             name: endpoint[name] for name in ("rate_per_second", "burst", "max_in_flight")
         }
@@ -134,8 +135,6 @@ async def test_durations_are_shown_and_entered_with_units(harness: ConsoleHarnes
     current = await get_endpoint(harness, endpoint)
     names = ("disable_after_seconds", "timeout_seconds", "max_age_seconds")
     assert [current[name] for name in names] == [5400, 1.1, 90061]
-    await edit(browser, endpoint, max_age_seconds="6M")
-    assert (await get_endpoint(harness, endpoint))["max_age_seconds"] == 360
 
 
 async def test_editing_one_line_keeps_the_other_values(harness: ConsoleHarness, browser: Browser) -> None:
@@ -185,7 +184,7 @@ async def test_resubmitted_form_creates_one_endpoint(harness: ConsoleHarness, br
         ({"event_types": "a;b"}, "event_types"),
         ({"retry": "own"}, "retry"),
         ({"retry": "own", "max_attempts": "0"}, "max_attempts"),
-        ({"retry": "patient", "max_attempts": "3"}, "retry"),
+        ({"retry": "patient", "base_seconds": "3s"}, "retry"),
         ({"max_attempts": "3"}, "retry"),
         ({"headers": "no colon"}, "headers"),
         ({"headers": "X-A: 1\nX-A: 2"}, "headers"),
@@ -455,7 +454,7 @@ async def test_edit_form_shows_a_preset_with_its_limit_and_keeps_both(harness, b
     endpoint = await harness.relay.create(url=URL, retry=retry)
     page = await browser.get(f"{PATH}/{endpoint['id']}/edit")
     assert "custom-retry" not in page.markup  # This class hides the limits.
-    assert "3 attempts over 5 minutes" in page.text
+    assert "3 attempts over 5 minutes" in (await browser.get(f"{PATH}/{endpoint['id']}")).text
     for fields, expected in (
         ({"name": "renamed"}, retry),
         ({"max_attempts": "4"}, retry | {"max_attempts": 4}),

@@ -19,7 +19,9 @@ def durations(*models):
 
 @pytest.fixture
 async def organization(harness, browser):
-    created = await create_organization(harness.relay)
+    created = await create_organization(harness.relay, uids=("ada",))
+    defaults = {"retry": {"preset": "svix"}, "timeout_seconds": 7}
+    assert (await harness.relay.send("PATCH", f"/v1/tenants/{created.id}", {"endpoint_defaults": defaults})).status == 200
     await browser.sign_in(created.secret)
     return created
 
@@ -29,7 +31,7 @@ async def test_only_a_short_duration_takes_a_small_bare_number(harness, browser,
     source = await create_source(harness.relay, provider="github")
     forms = {
         f"{PATH}/{endpoint['id']}/edit": durations(EndpointChange, RetryRule),
-        "/console/settings": durations(TenantChange),
+        f"/console/settings/tenants/{organization.customers['ada']}/settings": durations(TenantChange),
         f"/console/settings/sources/{source['id']}": durations(SourceChange),
     }
     for path, names in forms.items():
