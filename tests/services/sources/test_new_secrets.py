@@ -4,11 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from relay.domain.vendors.options import SCHEME_OPTIONS
 from tests.services.endpoints.editing import destination
 from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.services.sources.rejections import mistyped, retry, send, shown_once
 from tests.services.sources.vendor_sources import rotate, secrets, sql
-from tests.support.vendor_requests import vendor_secret
+from tests.support.vendor_requests import source_fields, vendor_secret
 
 URL = "https://example.com/hooks"
 RIGHT, WRONG, OTHER = vendor_secret("github"), vendor_secret("github", "wrong"), vendor_secret("github", "other")
@@ -100,3 +101,53 @@ async def test_a_retry_that_runs_out_of_time_names_the_command(harness):
     reply = await by_update(harness, source, RIGHT)
     assert f"relay sources rejections {source['name']} --retry" in str(reply.json()["warnings"])
     assert await retry(harness, source) == {"accepted": 1}
+
+
+@pytest.mark.parametrize("set_secret", [by_update, by_rotation])
+async def test_the_response_counts_the_retried_requests(harness, set_secret):
+    source = await mistyped(harness)
+    for body, secret in ((b"[0]", OTHER), (b"[1]", RIGHT), (b"[2]", RIGHT)):
+        assert await send(harness, source, body, secret=secret) == 401
+    retried = (await set_secret(harness, source, RIGHT)).json()["retried"]
+    assert (retried["accepted"], retried["rejected"]) == (2, 1)
+
+
+@pytest.mark.parametrize("applies", [False, True])
+@pytest.mark.parametrize(("option", "provider"), SCHEME_OPTIONS.items())
+async def test_a_corrected_scheme_retries_the_kept_requests(harness, option, provider, applies):
+    fields = source_fields(provider)
+    right = fields[option]
+    wrong = right | {"encoding": "base64" if right["encoding"] == "hex" else "hex"} if option == "hmac" else "X-Wrong"
+    source = await create_source(harness, provider, **fields | {option: wrong})
+    assert await send(harness, source, b"[1]") == 401
+    assert await harness.count("rejections") == 1
+
+    if applies:
+        config = {"sources": {source["name"]: {option: right}}}
+        assert len((await harness.send("POST", "/v1/config/apply", {"config": config})).json()["notes"]) == 1
+    else:
+        reply = await harness.send("PATCH", f"{SOURCES}/{source['id']}", {option: right})
+        assert reply.json()["retried"]["accepted"] == 1
+    assert await payloads(harness) == [b"[1]"]
+
+
+@pytest.mark.parametrize("set_secret", [by_rotation, by_apply])
+@pytest.mark.parametrize("used", [OTHER, WRONG], ids=["old", "new"])
+async def test_a_second_rotation_keeps_the_secret_that_is_in_use(harness, set_secret, used):
+    source = await mistyped(harness, secret=OTHER, forward_to=URL)
+    await set_secret(harness, source, WRONG)
+    assert await send(harness, source, b"[1]", secret=used) == 200
+    await shown_once(harness, source, "last_event")
+
+    await set_secret(harness, source, RIGHT)
+
+    assert await secrets(harness, source) == [RIGHT, used]
+    handler = await destination(harness, source["endpoint"])
+    assert (handler.secret.expose(), handler.previous_secret.expose()) == (RIGHT, used)
+
+
+async def test_undoing_a_mistyped_rotation_drops_the_typo(harness):
+    source = await mistyped(harness, secret=RIGHT)
+    await by_rotation(harness, source, WRONG)
+    await by_rotation(harness, source, RIGHT)
+    assert await secrets(harness, source) == [RIGHT]

@@ -11,10 +11,10 @@ select count(*) from sources s where s.tenant = $1 and s.removed_at is null and 
 -- index: sources_name
 -- A source without `url_token` verifies no signature: its URL is its secret.
 insert into sources (id, tenant, name, provider, options, keep_rejected, url_token, verify_token, secret_sha256, secret_id,
-                     expect_every_seconds, created_since_0_5)
+                     expect_every_seconds, created_since_0_5, awaits_handler)
 values ($id, $tenant, stored_source_name($tenant, $name), $provider, $options::text::jsonb - 'keep_rejected',
         coalesce(($options::text::jsonb -> 'keep_rejected')::boolean, true), $url_token, $verify_token, $sha256, $secret_id,
-        $expect_every_seconds, true)
+        $expect_every_seconds, true, true)
 on conflict (name) where removed_at is null do nothing
 returning id;
 
@@ -31,6 +31,21 @@ set options = $options::text::jsonb - 'keep_rejected',
     previous_secret_id = case when $secret_id is null then s.previous_secret_id end,
     previous_secret_expires_at = case when $secret_id is null then s.previous_secret_expires_at end
 where s.tenant = $tenant and s.id = $id and s.removed_at is null;
+
+-- name: set_unused_secret
+-- parameters: tenant, id, secret_id
+-- index: sources_page
+-- The previous secret stays as it is.
+update sources s set secret_id = $secret_id, unused_secret_id = $secret_id
+where s.tenant = $tenant and s.id = $id and s.removed_at is null;
+
+-- name: note_source_handler
+-- parameters: tenant, id
+-- index: sources_page
+-- Return a row only for the source's first handler.
+update sources s set awaits_handler = false
+where s.tenant = $tenant and s.id = $id and s.removed_at is null and s.awaits_handler
+returning s.id;
 
 -- name: list_removed_namesakes
 -- parameters: tenant, name
@@ -126,10 +141,11 @@ with locked as materialized (
                         else coalesce(n.not_kept, s.not_kept) end,
         rejected = case when n.rejected is null then s.rejected else add_rejected(s, n.rejected, n.signed) end,
         losses = case when n.dropped is null then s.losses else add_loss(s.losses, n.dropped) end,
+        unused_secret_id = nullif(s.unused_secret_id, (n.used_secret ->> 'id')::uuid),
         seen_types = case when n.types is null then s.seen_types else add_seen_types(s.seen_types, n.types -> 'receipts') end
     from jsonb_to_recordset($activity::text::jsonb) as n (
         id uuid, event jsonb, duplicate jsonb, rejection jsonb, not_kept jsonb, rejected jsonb, signed jsonb,
-        dropped jsonb, types jsonb)
+        dropped jsonb, types jsonb, used_secret jsonb)
     where s.id = n.id and s.id = any (array(select l.id from locked l))
 )
 select s.id from sources s where s.id = any ($ids) and s.id <> all (array(select l.id from locked l));

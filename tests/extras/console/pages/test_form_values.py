@@ -21,7 +21,9 @@ def durations(*models):
 async def organization(harness, browser):
     created = await create_organization(harness.relay, uids=("ada",))
     defaults = {"retry": {"preset": "svix"}, "timeout_seconds": 7}
-    assert (await harness.relay.send("PATCH", f"/v1/tenants/{created.id}", {"endpoint_defaults": defaults})).status == 200
+    assert (
+        await harness.relay.send("PATCH", f"/v1/tenants/{created.id}", {"endpoint_defaults": defaults})
+    ).status == 200
     await browser.sign_in(created.secret)
     return created
 

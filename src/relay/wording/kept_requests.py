@@ -1,0 +1,21 @@
+"""Describe the retry of a source's kept requests that follows a change."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from relay.domain.plurals import count_of
+
+_RESULTS = {
+    "accepted": "accepted",
+    "duplicates": "already stored",
+    "handshakes": "without an event",
+    "rejected": "still rejected",
+}
+
+
+def describe_retried(retried: Mapping[str, Any]) -> str:
+    total = sum(retried[name] for name in _RESULTS)
+    parts = [f"{retried[name]:,} {text}" for name, text in _RESULTS.items() if retried[name] or name == "accepted"]
+    return f"Relay retried {count_of(total, 'kept request')}: {', '.join(parts)}."
