@@ -90,5 +90,5 @@ async def test_rotation_states_the_servers_overlap(harness, organization, second
 async def test_vendors_events_have_their_own_retries(harness, organization):
     organization.act_in("ada")
     await harness.send("POST", "/v1/sources", {"name": "github", "provider": "github", "secret": "s" * 20})
-    page = await open_endpoint(harness, organization, retry=None, retry_on="all")
+    page = await open_endpoint(harness, organization, retry={"preset": None}, retry_on="all")
     assert numbers(page, 'id="retries"')[:3] == [23, 30, 3]  # 23 minutes 30 seconds, and 3 days.

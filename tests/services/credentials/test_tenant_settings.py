@@ -62,7 +62,7 @@ async def test_customer_inherits_the_defaults_that_a_request_leaves_out(harness)
     changed = await harness.send("PATCH", path, {"endpoint_defaults": {"burst": 7, "retry_on": None}})
     assert changed.json()["endpoint_defaults"].keys() == STARTING.keys() - {"retry_on"} | {"burst"}
     organization.act_in("ada")
-    created = await harness.create(when_disabled="hold", retry=None)
+    created = await harness.create(when_disabled="hold", retry={"preset": None})
     expected = {**STARTING, "burst": 7, "retry_on": "transient", "when_disabled": "hold", "retry": None}
     assert expected.items() <= created.items()
 

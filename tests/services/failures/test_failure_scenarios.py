@@ -19,7 +19,7 @@ KINDS = {
     "customer": {},
     "svix": SVIX_OPTIONS,
     "vendor": {},
-    "customers_vendor": {"retry": None},
+    "customers_vendor": {"retry": {"preset": None}},
 }
 """Each kind's options. The last two get a vendor's events, and `svix` is a customer's endpoint too."""
 

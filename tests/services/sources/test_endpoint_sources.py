@@ -61,6 +61,7 @@ async def test_no_edit_widens_the_source(harness, sources, edit):
 
 async def test_replay_and_redrive_keep_to_the_source(harness, sources):
     own, other = [await post(harness, each) for each in sources]
+    await harness.sql("update sources set awaits_handler = false")  # A first handler would get the event unasked.
     endpoint = await harness.create(source="live")
     await harness.post_event()
     for dry_run in (True, False):

@@ -9,7 +9,7 @@ from tests.services.endpoints.editing import destination
 from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.services.sources.rejections import mistyped, retry, send, shown_once
 from tests.services.sources.vendor_sources import rotate, secrets, sql
-from tests.support.vendor_requests import source_fields, vendor_secret
+from tests.support.vendor_requests import HMAC_OPTIONS, source_fields, vendor_secret
 
 URL = "https://example.com/hooks"
 RIGHT, WRONG, OTHER = vendor_secret("github"), vendor_secret("github", "wrong"), vendor_secret("github", "other")
@@ -116,9 +116,9 @@ async def test_the_response_counts_the_retried_requests(harness, set_secret):
 @pytest.mark.parametrize(("option", "provider"), SCHEME_OPTIONS.items())
 async def test_a_corrected_scheme_retries_the_kept_requests(harness, option, provider, applies):
     fields = source_fields(provider)
-    right = fields[option]
-    wrong = right | {"encoding": "base64" if right["encoding"] == "hex" else "hex"} if option == "hmac" else "X-Wrong"
-    source = await create_source(harness, provider, **fields | {option: wrong})
+    right = fields.get(option)
+    wrong = {"hmac": HMAC_OPTIONS | {"header": "X-Typo"}, "secret_header": "X-Typo"}[option]
+    source = await create_source(harness, **fields | {option: wrong})
     assert await send(harness, source, b"[1]") == 401
     assert await harness.count("rejections") == 1
 

@@ -89,14 +89,6 @@ async def test_a_retried_request_replaces_no_newer_event(harness):
     assert await latest.drain() == ["newest"]
 
 
-async def test_a_wrong_header_name_can_be_fixed_too(harness):
-    right = source_fields("hmac")
-    source = await create_source(harness, **right | {"hmac": right["hmac"] | {"header": "X-Typo"}})
-    assert await send(harness, source) == 401
-    await patch(harness, source, hmac=right["hmac"])
-    assert await retry(harness, source) == {"accepted": 1}
-
-
 async def test_redeliveries_and_handshakes_add_no_event(harness):
     source = await mistyped(harness, "slack")
     handshake = json.dumps({"type": "url_verification", "challenge": "a"}).encode()

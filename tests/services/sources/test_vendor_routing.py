@@ -62,6 +62,7 @@ async def test_replays_and_filter_tests_need_a_named_vendor(harness, source, is_
     await post(harness, source)
     if not is_marked:  # As 0.3.0 stored it.
         await harness.sql("update journal set forwarded = null")
+    await harness.sql("update sources set awaits_handler = false")  # A first handler would get the event unasked.
     for subscriptions, count in ((UNNAMED, 0), (NAMED, 1)):
         for endpoint in await create_all(harness, subscriptions):
             tested = await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/filter/test", {"filter": {}})

@@ -4,75 +4,65 @@ import re
 from uuid import uuid4
 
 import httpx
-import pytest
 
-from tests.support.installation import api, eventually
+from tests.support.installation import eventually
 from tests.support.vendor_requests import signed_request, source_fields
+from tests.system.ingest.echo_handler import DEADLINE, call
 
-DEADLINE = 60.0
+__all__ = ["call"]
+
 BODY = b'{"early": true}'
 
 
-def by_creation(client, source, url):
-    return client.post("/v1/endpoints", json={"url": url, "source": source["name"]})
+def by_creation(call, source, url):
+    return call("POST", "endpoints", url=url, source=source["name"])
 
 
-def by_forward_to(client, source, url):
-    return client.patch(f"/v1/sources/{source['id']}", json={"forward_to": url})
+def by_forward_to(call, source, url):
+    return call("PATCH", f"sources/{source['id']}", forward_to=url)
 
 
-def by_apply(client, source, url):
-    entry = {"url": url, "source": source["name"]}
-    return client.post("/v1/config/apply", json={"config": {"endpoints": {uuid4().hex: entry}}})
+def by_apply(call, source, url):
+    return call("POST", "config/apply", config={"endpoints": {uuid4().hex: {"url": url, "source": source["name"]}}})
 
 
-def by_change(client, source, url):
-    endpoint = client.post("/v1/endpoints", json={"url": url}).raise_for_status().json()
-    return client.patch(f"/v1/endpoints/{endpoint['id']}", json={"source": source["name"]})
+def by_change(call, source, url):
+    return call("PATCH", f"endpoints/{call('POST', 'endpoints', url=url)['id']}", source=source["name"])
 
 
-@pytest.fixture
-def client(running):
-    with api(running.gateway) as client:
-        yield client
-
-
-@pytest.fixture
-def source(client):
-    """A source that has received an event."""
-    fields = {"name": uuid4().hex, "provider": "github", **source_fields("github")}
-    created = client.post("/v1/sources", json=fields).raise_for_status().json()
-    request = signed_request("github", created["ingest_url"], BODY)
+def source_with_an_event(call):
+    source = call("POST", "sources", name=uuid4().hex, **source_fields("github"))
+    request = signed_request("github", source["ingest_url"], BODY)
     httpx.post(request.url, headers=request.headers, content=request.body, trust_env=False).raise_for_status()
-    return created
+    return source
 
 
 async def arrival(receiver, path):
     async def bodies():
         return receiver.bodies(path)
 
-    return await eventually(bodies, DEADLINE, "the handler has the earlier event")
+    return await eventually(bodies, DEADLINE, f"{path} has the earlier event")
 
 
-@pytest.mark.parametrize("add", [by_creation, by_forward_to, by_apply, by_change])
-async def test_first_handler_gets_the_earlier_events(client, source, receiver, add):
-    add(client, source, receiver.url("/ok/first")).raise_for_status()
-    assert await arrival(receiver, "/ok/first") == [BODY]
+async def test_first_handler_gets_the_earlier_events(call, receiver):
+    for add in (by_creation, by_forward_to, by_apply, by_change):
+        path = f"/ok/{add.__name__}"
+        add(call, source_with_an_event(call), receiver.url(path))
+        assert await arrival(receiver, path) == [BODY]
 
 
-@pytest.mark.parametrize("add", [by_creation, by_forward_to, by_apply])
-@pytest.mark.parametrize("cause", ["deleted handler", "old source"])
-async def test_any_other_handler_is_offered_them(running, client, source, receiver, add, cause):
-    if cause == "old source":
-        await running.fetch("update sources set created_at = now() - interval '25 hours' where provider is not null")
-    else:
-        first = by_creation(client, source, receiver.url("/ok/first")).json()
-        client.delete(f"/v1/endpoints/{first['id']}").raise_for_status()
+async def test_any_other_handler_is_offered_them(installation, call, receiver):
+    for add in (by_creation, by_forward_to, by_apply):
+        old = source_with_an_event(call)
+        await installation.fetch("update sources set created_at = now() - interval '25 hours'")
+        handled = source_with_an_event(call)
+        call("DELETE", f"endpoints/{by_creation(call, handled, receiver.url('/ok/deleted'))['id']}")
 
-    warnings = add(client, source, receiver.url("/ok/later")).raise_for_status().json()["warnings"]
+        for source in (old, handled):
+            path = f"/ok/{source['name']}"
+            warnings = " ".join(add(call, source, receiver.url(path))["warnings"])
 
-    endpoint, since = re.search(r"--endpoint (\S+) --status missing --since ([^`\s]+)", " ".join(warnings)).groups()
-    replays = f"/v1/endpoints/{endpoint}/replays"
-    assert client.get(replays).json()["data"] == []
-    client.post(replays, json={"mode": "missing", "since": since}).raise_for_status()
-    assert await arrival(receiver, "/ok/later") == [BODY]
+            endpoint, since = re.search(r"--endpoint (\S+) --status missing --since ([^`\s]+)", warnings).groups()
+            assert call("GET", f"endpoints/{endpoint}/replays")["data"] == []
+            call("POST", f"endpoints/{endpoint}/replays", mode="missing", since=since)
+            assert await arrival(receiver, path) == [BODY]

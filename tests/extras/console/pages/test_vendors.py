@@ -231,7 +231,8 @@ async def test_new_secret_is_blamed_only_after_it_has_failed(harness, browser):
     )
     for secret, is_blamed in (("another", True), ("right", False)):
         assert "rejecting" in (await browser.get(path)).values("data-status")
-        saved = await browser.get((await browser.post(f"{path}/secret", {"secret": secret})).location)
+        assert f"{int(not is_blamed)} accepted" in (await browser.post(f"{path}/secret", {"secret": secret})).text
+        saved = await browser.get(path)
         assert ("rejecting" in saved.values("data-status")) == is_blamed
     assert await harness.relay.count("receipts") == 1
 

@@ -150,7 +150,7 @@ def endpoint_fields(world, endpoint):
     fields = {
         name: getattr(endpoint, name) for name in ("name", "filter", "ordering", "on_dead_letter", "when_disabled")
     }
-    fields |= {"event_types": endpoint.types, "retry": None}  # Null selects the installation's fast retries.
+    fields |= {"event_types": endpoint.types, "retry": {"preset": None}}  # Use the installation's fast retries.
     fields |= {"delay_seconds": endpoint.delay_seconds, "latest_only": endpoint.is_latest_only}
     if endpoint.consumer == "pull":
         return fields
