@@ -99,7 +99,7 @@ async def test_omitted_rules_are_a_handlers_defaults(harness, existing):
     await forget_applies(harness)
     config["endpoints"]["new"] = HANDLER | {"retry": {"max_attempts": 900}}
     (omitted,) = (await preview(harness, config))["omitted"]
-    assert omitted["fields"] == ["retry_on", "retry.base_seconds"]
+    assert omitted["fields"] == ["retry_on"]
     await apply(harness, config, reset_omitted=True)
     assert await fields(harness, "new", *RULES) == [defaults[0] | {"max_attempts": 900}, *defaults[1:]]
     await assert_no_drift(harness, config)

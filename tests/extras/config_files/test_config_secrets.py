@@ -49,16 +49,23 @@ async def apply(harness, section, secret, **fields):
     return [*map(classify, real)]
 
 
+async def use_new_secret(harness):
+    """Record that a source's new secret has verified a request, so that the next rotation is no correction."""
+    await harness.sql("update sources set unused_secret_id = null")
+
+
 @both_sections
 async def test_a_rotation_names_its_overlap_and_a_second_one_the_overlap_that_it_ends(harness, section):
-    warnings = [await apply(harness, section, each) for each in (ONE, TWO, TWO, THREE)]
-    assert warnings == [[], ["new overlap"], [], ["ended overlap", "new overlap"]]
+    assert [await apply(harness, section, each) for each in (ONE, TWO, TWO)] == [[], ["new overlap"], []]
+    await use_new_secret(harness)
+    assert await apply(harness, section, THREE) == ["ended overlap", "new overlap"]
 
 
 @both_sections
 async def test_a_file_that_returns_to_its_previous_secret_is_told_so(harness, section):
     await apply(harness, section, ONE)
     await apply(harness, section, TWO)
+    await use_new_secret(harness)
     assert await apply(harness, section, ONE) == ["other", "new overlap"]
 
 

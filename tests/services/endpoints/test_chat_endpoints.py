@@ -62,7 +62,7 @@ async def test_chat_endpoint_has_overridable_slow_defaults(harness: Harness) -> 
     defaults = {"max_in_flight": 1, "rate_per_second": 2.0, "burst": 3, "retry": dict(CHAT_RETRY_OVERRIDES)}
     created = await harness.create(**TELEGRAM)
     assert {name: created[name] for name in defaults} == defaults
-    requested = {"max_in_flight": 7, "rate_per_second": 10.0, "burst": 20, "retry": None}
+    requested = {"max_in_flight": 7, "rate_per_second": 10.0, "burst": 20, "retry": {"preset": "svix"}}
     created = await harness.create(**DISCORD, **requested)
     assert {name: created[name] for name in requested} == requested
 

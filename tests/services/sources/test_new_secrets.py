@@ -116,10 +116,11 @@ async def test_the_response_counts_the_retried_requests(harness, set_secret):
 @pytest.mark.parametrize(("option", "provider"), SCHEME_OPTIONS.items())
 async def test_a_corrected_scheme_retries_the_kept_requests(harness, option, provider, applies):
     fields = source_fields(provider)
-    right = fields.get(option)
+    right = {"hmac": HMAC_OPTIONS, "secret_header": "X-Key"}[option]
     wrong = {"hmac": HMAC_OPTIONS | {"header": "X-Typo"}, "secret_header": "X-Typo"}[option]
     source = await create_source(harness, **fields | {option: wrong})
-    assert await send(harness, source, b"[1]") == 401
+    # The request has both a signature and the secret in a header.
+    assert await send(harness, source | {"provider": "hmac"}, b"[1]", headers={"X-Key": fields["secret"]}) == 401
     assert await harness.count("rejections") == 1
 
     if applies:
