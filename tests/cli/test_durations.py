@@ -5,7 +5,7 @@ import re
 import click
 import pytest
 
-from relay.cli.input.durations import Duration, short_duration
+from relay.cli.input.durations import ShortDuration, WholeDuration
 from relay.cli.input.endpoint_options import RETRY_NUMBERS
 from relay.cli.input.listing import TimestampType
 from relay.cli.input.tenant_settings import settings_body
@@ -64,7 +64,7 @@ def test_input_that_is_named_in_seconds_takes_any_number():
             read_conditions([f"{name}=1M"])
 
 
-@pytest.mark.parametrize(("kind", "text"), [(short_duration(0, 60), "2m"), (Duration(click.IntRange(1)), "1500ms")])
+@pytest.mark.parametrize(("kind", "text"), [(ShortDuration(0, 60), "2m"), (WholeDuration(1), "1500ms")])
 def test_a_duration_must_fit_its_option(kind, text):
     with pytest.raises(click.BadParameter):
         kind(text)
