@@ -189,7 +189,7 @@ async def relapse(endpoint):
 
 
 def attempts(count):
-    return {"retry": {"max_attempts": count}}
+    return {"retry": {"preset": None, "max_attempts": count}}
 
 
 SCENARIOS = [
