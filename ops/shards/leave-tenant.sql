@@ -5,9 +5,10 @@
 --
 -- With `to`, it changes nothing unless that is another database, which has the tenant and all its endpoints.
 --
--- It changes nothing if the tenant has pending deliveries, because an event may have arrived after the copy. Every
--- append reads `versions` first, so locking that table waits for appends in progress, and later ones find their keys
--- revoked. If a long read such as a dump blocks the lock, this fails within seconds. Run it again later.
+-- It changes nothing if the tenant has pending deliveries, dead letters or rejected requests, because those may have
+-- arrived after the copy. Every append reads `versions` first, so locking that table waits for appends in progress,
+-- and later ones find their keys revoked.
+-- If a long read such as a dump blocks the lock, this fails within seconds. Run it again later.
 \set ON_ERROR_STOP on
 select set_config('relay.tenant', :'tenant', true) as tenant \gset
 do $$ begin
@@ -43,6 +44,17 @@ do $$ begin
     if exists (select from deliveries d
                where d.tenant = current_setting('relay.tenant') and d.status in ('pending', 'in_flight')) then
         raise exception '% still has pending deliveries here: wait until they have arrived', current_setting('relay.tenant');
+    end if;
+    if exists (select from deliveries d
+               where d.tenant = current_setting('relay.tenant') and d.status = 'dead' and d.discarded_at is null)
+       or exists (select from receipts r where r.tenant = current_setting('relay.tenant') and r.unrouted_at is not null) then
+        raise exception '% still has dead letters here: resend or discard them', current_setting('relay.tenant');
+    end if;
+    -- A rejected request expires after 7 days at most.
+    if exists (select from rejections r join sources s on s.id = r.source_id
+               where r.tenant = current_setting('relay.tenant') and s.removed_at is null
+                 and coalesce(r.repeated_at, r.received_at) > rejection_cutoff(r.tenant, 7)) then
+        raise exception '% still has rejected requests here: retry or discard them', current_setting('relay.tenant');
     end if;
 end $$;
 update keys set revoked_at = now()

@@ -12,6 +12,7 @@ import pytest
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.revocations import SECRET
 from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, Transformation
 from relay.domain.transformations.script import Script
 from relay.store.auth.credentials import CredentialStore
@@ -195,6 +196,34 @@ async def deliver(world, count):
     await world.append(*(event(to=[endpoint], tenant=TENANT, partition=3) for _ in range(count)))
     await world.record(*(attempt(each) for each in (await world.claim()).deliveries))
     return await world.value("select max(number) from journal")
+
+
+async def leave_dead_letter(world):
+    endpoint = await world.value("select id from endpoints where name <> 'ledger'")
+    await world.append(event(to=[endpoint], tenant=TENANT, partition=3))
+    (claimed,) = (await world.claim()).deliveries
+    await world.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
+
+
+async def keep_request(world):
+    credentials = CredentialFactory(world.database, world.vault)
+    await credentials.key("operator")
+    await credentials.vendor("github", TENANT)
+    await world.sql(
+        "insert into rejections (id, tenant, source_id, received_at, cause, body_bytes, request)"
+        " select secret_id, tenant, id, now(), 'signature_mismatch', 0, '' from sources where tenant = $1",
+        TENANT,
+    )
+
+
+@pytest.mark.parametrize("leave_behind", [leave_dead_letter, keep_request])
+async def test_neither_script_leaves_anything_behind(source, target, database_dsn, target_dsn, leave_behind):
+    await leave_behind(source)
+    before = await row_counts(target)
+    assert "still has" in await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
+    assert "still has" in await asyncio.to_thread(leave_tenant, database_dsn)
+    assert await row_counts(target) == before
+    assert await source.value("select count(*) from endpoints where removed_at is null") == 2
 
 
 async def move(source_dsn, target_dsn):

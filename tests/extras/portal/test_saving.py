@@ -30,7 +30,9 @@ async def submit(ada, path, **fields):
     """Post the form. If its only question is about the undelivered events, still send them."""
     form = (await ada.open("GET", path)).form("channels") | fields
     page = await ada.open("POST", path, **form)
-    return await ada.open("POST", path, **form | answer_to(page)) if page.values("data-stake") == ["excluded"] else page
+    stakes = set(page.values("data-stake"))
+    is_about_excluded = stakes and stakes <= {"excluded", "excluded_dead"}
+    return await ada.open("POST", path, **form | answer_to(page)) if is_about_excluded else page
 
 
 def asks(page):

@@ -11,7 +11,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints import excluded
 from relay.store.jobs.kinds import CANCELLATIONS
 from relay.store.jobs.steps import StepFailed, failing_jobs
-from relay.wording.stakes import Backlog, Count, Edit, Rules, at_stake
+from relay.wording.stakes import Backlog, Count, Edit, Fates, Rules, at_stake
 from tests.services.ordering.ordered_events import claim, drain
 from tests.services.sources.management import authenticate, create_source, create_vendor
 from tests.support.consistency import assert_consistent_through
@@ -246,8 +246,8 @@ async def test_only_the_new_sources_events_are_promised_to_be_sent(harness):
 
     warnings = (await change(harness, path, narrower))["warnings"]
 
-    promised = at_stake(Edit(Rules(), Rules(), Backlog(), excluded=Count(1), cancels=False))
-    withheld = at_stake(Edit(Rules(), Rules(), Backlog(), from_other_sources=Count(2), cancels=False))
+    promised = at_stake(Edit(Rules(), Rules(), Backlog(), Fates(excluded=Count(1)), cancels=False))
+    withheld = at_stake(Edit(Rules(), Rules(), Backlog(), Fates(from_other_sources=Count(2)), cancels=False))
     assert {stake.text for stake in (*promised, *withheld)} <= set(warnings)
     may_be_sent = await harness.sql("select may_receive(endpoint_id, receipt_id) from deliveries order by id")
     assert [row[0] for row in may_be_sent] == [False, False, True, True]

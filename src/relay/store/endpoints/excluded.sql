@@ -1,13 +1,13 @@
--- Find and cancel the undelivered events that an endpoint's subscription excludes.
--- Idioms (docs/internals/sql.md): unmerged query, hidden filter.
+-- Find the undelivered events that a change to an endpoint affects, and cancel those that its subscription excludes.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter, index match.
 
 -- name: undelivered_events
--- parameters: endpoint, after, limit, example_source_prefix
+-- parameters: endpoint, statuses text[], after, limit, example_source_prefix
 -- index: deliveries_to_unscheduled, deliveries_to_scheduled, deliveries_leased, deliveries_to_dead
 -- `type` is null for an event that no subscription applies to: a test, a discarded dead letter or a pruned event.
 with page as materialized (
-    select found.id, found.receipt_id, found.journal_day
-    from unnest(array['pending', 'in_flight', 'dead']::delivery_status[]) as s (status)
+    select found.id, found.receipt_id, found.journal_day, s.status
+    from unnest($statuses::text[]::delivery_status[]) as s (status)
     cross join lateral (
         select d.id, d.receipt_id, d.journal_day from deliveries_to($endpoint, s.status) d
         where d.id > $after
@@ -15,27 +15,57 @@ with page as materialized (
     ) found
     order by found.id limit $limit
 )
-select p.id, p.receipt_id, event.type, event.source
+select p.id, p.receipt_id, p.status::text, d.is_discarded, d.is_scheduled, event.type, event.source, event.series
 from page p
+cross join lateral (
+    select d0.discarded_at is not null as is_discarded,
+           (d0.scheduled_for > now()) is true as is_scheduled
+    from deliveries d0 where d0.id = p.id offset 0
+) d
 left join lateral (
-    select j.type, j.source from journal j
+    select j.type, j.source, series_of(j.forwarded, j.source, j.type) as series from journal j
     where j.day = p.journal_day and j.receipt_id = p.receipt_id
       and not starts_with(j.source, $example_source_prefix)
-      and (select d.discarded_at is null from deliveries d where d.id = p.id)
+      and not d.is_discarded
     offset 0
 ) event on true
 order by p.id;
 
--- name: count_too_old
+-- name: too_old_deliveries
 -- parameters: endpoint, max_age_seconds, limit
 -- index: deliveries_pkey
--- Count the pending deliveries that `expire_deliveries_after` would end under this maximum age.
-select count(*) from (
-    select from (select now() - $max_age_seconds::double precision * interval '1 second' as at) cutoff
-    cross join lateral (select b.id from backlog_before($endpoint, cutoff.at) b limit $limit) old
-    cross join lateral (select * from deliveries d0 where d0.id = old.id offset 0) d
-    where coalesce(d.redriven_at < cutoff.at, true)
-) c;
+-- Return the pending deliveries that `expire_deliveries_after` would end under this maximum age.
+select d.id from (select now() - $max_age_seconds::double precision * interval '1 second' as at) cutoff
+cross join lateral (select b.id from backlog_before($endpoint, cutoff.at) b limit $limit) old
+cross join lateral (select * from deliveries d0 where d0.id = old.id offset 0) d
+where coalesce(d.redriven_at < cutoff.at, true);
+
+-- name: has_failed_for
+-- parameters: endpoint, disable_after_seconds
+-- index: endpoint_state_pkey
+-- Return whether `act_on_failing_endpoints` would disable an active endpoint under this limit.
+select failure.since <= failure.cutoff and failure.since <= safe_cutoff(failure.cutoff)
+from state_of($1) s
+cross join lateral (
+    select case when $2::double precision < 5 * 86400 then s.failing_since else s.outage_since end as since,
+           s.last_failed_at - $2 * interval '1 second' as cutoff
+) failure
+where s.failing_since is not null;
+
+-- name: chats_with_shared_script
+-- parameters: organization, transports text[], limit
+-- index: endpoints_page
+-- Return the chats of an organization's customers that have pending deliveries, and no enabled script of their own.
+select e.tenant, e.id from tenants t
+cross join lateral (
+    select e0.tenant, e0.id from endpoints e0
+    where e0.tenant = t.id and e0.removed_at is null
+      and (e0.transport::text = any ($transports::text[]) and e0.transformation_enabled is not true) is true
+    offset 0
+) e
+cross join lateral (select from deliveries_to(e.id, 'pending') d order by d.endpoint_id, d.id limit 1) waiting
+where t.parent = $organization and t.parent <> ''
+limit $limit;
 
 -- name: start_cancellation
 -- parameters: tenant, id, reason

@@ -1,4 +1,5 @@
 -- Erase payloads that are past their retention.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter, range match, index match, ID range.
 
 -- name: find_expired_payloads
 -- parameters: limit integer
@@ -24,3 +25,44 @@ select greatest(interval '0', now() - least(
         order by j0.number limit 1
     ) j)
 ));
+
+-- name: count_expiring
+-- parameters: tenant, seconds integer, days double precision, limit
+-- index: receipts_page, rejections_of_tenant
+-- Count what a tenant's new retention would erase now, also in the customers that inherit it.
+-- An undelivered event keeps its payload, unless it was skipped. At most `limit` receipts are `examined`.
+with cutoff as materialized (select now() - $seconds::integer * interval '1 second' as at),
+members as materialized (
+    select $tenant::text as id
+    union all
+    select t.id from tenants t where t.parent = $tenant and t.parent <> '' and t.payload_retention_seconds is null
+),
+old as materialized (
+    select r.* from members m cross join lateral (
+        select r0.id, r0.journal_day, r0.outcome, greatest(r0.void_at, r0.canceled_at) as withheld_at from receipts r0
+        where (r0.tenant, r0.id) < (m.id, (select first_id_at(c.at) from cutoff c)) and r0.tenant >= m.id
+        order by r0.tenant desc, r0.id desc limit $limit
+    ) r
+    limit $limit
+)
+select (select count(*) from old) as examined,
+       count(*) filter (where unfinished.holding = 0) as payloads,
+       coalesce(sum(unfinished.skipped), 0)::bigint as skipped,
+       (select count(*) from members m cross join lateral (
+            select from rejections k
+            where k.tenant = m.id and coalesce(k.repeated_at, k.received_at) <= (select c.at from cutoff c)
+              and coalesce(k.repeated_at, k.received_at) > rejection_cutoff(m.id, $days)
+            offset 0
+        ) k) as kept
+from old r
+cross join lateral (
+    select from journal j where j.day = r.journal_day and j.receipt_id = r.id and j.erased_at is null offset 0
+) stored
+cross join lateral (
+    select count(*) filter (where is_skipped(d)) as skipped, count(*) filter (where not is_skipped(d)) as holding
+    from deliveries d
+    where r.outcome is null and d.id between first_delivery_id(r.id) and last_delivery_id(r.id)
+      and (d.status::text in ('pending', 'in_flight', 'dead') and d.discarded_at is null) is true
+) unfinished
+-- A void or canceled event keeps its payload for a day. See payload_deadlines.
+where (r.withheld_at > now() - interval '24 hours') is not true;

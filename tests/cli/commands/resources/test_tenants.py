@@ -30,7 +30,7 @@ def test_options_become_the_request_body() -> None:
     }
 
 
-@pytest.mark.parametrize(("address", "after", "sent"), [("a@b", "1", (["a@b"], 1)), ("none", "none", ([], None))])
+@pytest.mark.parametrize(("address", "after", "sent"), [("a@b", "1s", (["a@b"], 1)), ("none", "none", ([], None))])
 def test_notification_options(address, after, sent):
     options = ("--notification-email", address, "--notify-after", after)
     with scripted(lambda _: (200, TENANT)) as api:
@@ -88,7 +88,7 @@ def test_tenant_view_matches_tenant_list() -> None:
 
     with scripted(respond) as api:
         shown = run_on_terminal(
-            Shell(RELAY_URL=api.url), "admin", "tenants", "update", "acct_acme", "--no-strict-schemas"
+            Shell(RELAY_URL=api.url), "admin", "tenants", "update", "acct_acme", "--no-strict-schemas", "--yes"
         )
         listed = run_on_terminal(Shell(RELAY_URL=api.url), "admin", "tenants", "list").splitlines()
     columns, values = (re.split(r"  +", line.strip()) for line in (listed[0], listed[-1]))
@@ -98,9 +98,9 @@ def test_tenant_view_matches_tenant_list() -> None:
     assert "strict_schemas" not in shown
 
 
-@pytest.mark.parametrize(("text", "seconds"), [("60", 60), ("7d", 604_800)])
+@pytest.mark.parametrize(("text", "seconds"), [("60s", 60), ("7d", 604_800)])
 def test_payload_retention_options(text, seconds):
-    options = ("--payload-retention", text, "--svix-payload-retention")
+    options = ("--payload-retention", text, "--svix-payload-retention", "--yes")
     with scripted(lambda _: (200, TENANT)) as api:
         Shell(RELAY_URL=api.url).run_json("admin", "tenants", "update", TENANT["id"], *options)
     assert api.calls[-1].body == {"payload_retention_seconds": seconds, "svix_payload_retention": True}

@@ -57,7 +57,7 @@ async def ask_to_narrow(harness, browser):
 async def test_answer_holds_only_for_the_values_that_were_shown(harness, browser):
     path, form, answer = await ask_to_narrow(harness, browser)
     page = await browser.post(path, form | answer | {"event_types": "c"})
-    assert "3 undelivered events" in page.texts('data-stake="excluded"')[0]
+    assert "3 waiting events" in page.texts('data-stake="excluded"')[0]
     assert await states(harness) == ["pending"] * 3
 
 

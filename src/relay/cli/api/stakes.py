@@ -1,0 +1,59 @@
+"""Ask before a command loses something. The server says what is at stake.
+
+A terminal always asks before a deletion, and before an edit only if a stake is a warning. A script is not asked. It
+needs --yes for a deletion, and for a shorter retention that erases stored data.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from relay.api_client import ApiClient
+from relay.cli.input.stdin import confirm_unless, is_interactive
+from relay.cli.output.escaping import printable
+from relay.command_errors import WRONG_USAGE, CommandFailed
+
+if TYPE_CHECKING:
+    from relay.api_responses import StakeShown, StakesShown
+
+
+def fetch_stakes(
+    relay: ApiClient, operation: str, target: str, body: Mapping[str, object] | None = None
+) -> StakesShown:
+    """Return the stakes of the API operation with this ID, on the resource with the ID `target`."""
+    shown: StakesShown = relay.call(
+        "POST", "/v1/stakes", body={"operation": operation, "id": target, "body": body or {}}
+    )
+    return shown
+
+
+def as_prompt(stakes: Sequence[StakeShown], question: str) -> str:
+    return "\n".join([*(printable(stake["text"]) for stake in stakes), question])
+
+
+def confirm_stakes(stakes: Sequence[StakeShown], question: str) -> None:
+    confirm_unless(False, as_prompt(stakes, question), "Canceled. Nothing was changed.")
+
+
+def confirm_edit(stakes: Sequence[StakeShown], question: str) -> None:
+    """Ask if a stake is a warning. Without a terminal, raise `CommandFailed` instead."""
+    warnings = [stake["text"] for stake in stakes if stake["is_warning"]]
+    if warnings and not is_interactive():
+        raise CommandFailed(f"Nothing was changed. {' '.join(warnings)} To continue, add --yes.", WRONG_USAGE)
+    if warnings:
+        confirm_stakes(stakes, question)
+
+
+def confirm_deletion(relay: ApiClient, operation: str, target: str, question: str, *, yes: bool) -> int | None:
+    """Ask unless --yes was given. Return the number of kept requests that the question showed, or None without one."""
+    if yes:
+        return None
+    stakes = fetch_stakes(relay, operation, target)["stakes"]
+    confirm_stakes(stakes, question)
+    return sum(stake["count"] for stake in stakes if stake["code"] == "destroyed")
+
+
+def up_to(path: str, max_kept: int | None) -> str:
+    """Limit the deletion at `path` to the kept requests that its question showed."""
+    return path if max_kept is None else f"{path}?max_kept={max_kept}"

@@ -1,0 +1,140 @@
+"""Return what an API operation would put at stake, without running it. The `relay` command asks from this."""
+
+from __future__ import annotations
+
+from typing import Any, Literal, assert_never
+
+from pydantic import Field
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.services import erasure, event_types
+from relay.services.context import Client, Context, query
+from relay.services.credentials import keys, tenants
+from relay.services.credentials.tenant_models import TenantChange
+from relay.services.dead_letters.dismissal import EventsToDismiss, get_dismissal_stakes
+from relay.services.endpoints.models import EndpointChange
+from relay.services.endpoints.secrets.models import SecretGiven
+from relay.services.endpoints.service import get_change_stakes
+from relay.services.endpoints.stakes import EndpointAction, get_stakes
+from relay.services.fields import Text, Timestamp, request_config
+from relay.services.parsing import parse_body, parse_id, parse_tenant_id
+from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
+from relay.services.sources.stakes import SourceAction, get_source_stakes
+from relay.web import timestamps
+from relay.web.auth.caller import require_scope
+from relay.wording.stakes import Stake
+
+Operation = Literal[
+    "change_endpoint",
+    "pause_endpoint",
+    "disable_endpoint",
+    "resume_endpoint",
+    "remove_endpoint",
+    "rotate_secret",
+    "dismiss_skipped_events",
+    "remove_source",
+    "rotate_source",
+    "discard_rejections",
+    "change_tenant",
+    "remove_tenant",
+    "revoke_key",
+    "remove_event_type",
+    "erase_payload",
+    "create_erasure",
+]
+
+_ON_ENDPOINTS: dict[str, EndpointAction] = {
+    "pause_endpoint": "pause",
+    "disable_endpoint": "disable",
+    "resume_endpoint": "resume",
+    "remove_endpoint": "delete",
+}
+_ON_SOURCES: dict[str, SourceAction] = {
+    "remove_source": "delete",
+    "rotate_source": "rotate",
+    "discard_rejections": "discard",
+}
+
+
+class PlannedOperation(RequestModel):
+    """A request that you have not made yet."""
+
+    model_config = request_config({"operation": "remove_tenant", "id": "cus_42"})
+
+    operation: Operation = Field(description="The request's `operationId`.")
+    id: Text = Field("", description="The ID or event type in its path. For `create_erasure`, its `tenant`, if any.")
+    body: dict[str, Any] = Field({}, max_length=100, description="Its body, if it has one.")
+
+
+class StakeShown(ResponseModel):
+    """One effect of an operation."""
+
+    code: str = Field(description="The kind of effect. Expect new values.", examples=["failed"])
+    text: str = Field(examples=["3 waiting events will never be sent."])
+    count: int = Field(description="The number of events, requests or other things affected, or 0.", examples=[3])
+    is_exact: bool = Field(description="False if Relay stopped counting, so that there may be more.")
+    is_warning: bool = Field(description="Whether it loses, exposes or breaks something.")
+    is_loss: bool = Field(description="Whether the counted events, requests or payloads are lost.")
+
+    @classmethod
+    def of(cls, stake: Stake) -> StakeShown:
+        return cls(
+            code=stake.code,
+            text=stake.text,
+            count=stake.count.number,
+            is_exact=stake.count.is_exact,
+            is_warning=stake.is_warning,
+            is_loss=stake.is_loss,
+        )
+
+
+class StakesShown(ResponseModel):
+    """The effects that an operation would have."""
+
+    stakes: list[StakeShown]
+    as_of: Timestamp = Field(description="When Relay began to count. Pass it to a dismissal as `until`.")
+
+
+@query(Scope.ADMIN, Scope.PORTAL)
+async def preview_stakes(ctx: Context, planned: PlannedOperation) -> StakesShown:
+    as_of = await ctx.deps.dead_letters.cutoff(ctx.tenant)
+    if planned.operation != "change_tenant":  # The portal scope can run no other.
+        require_scope(ctx.caller, Scope.ADMIN)
+    stakes = await _read(ctx.client, planned.operation, planned.id, planned.body)
+    return StakesShown(stakes=[*map(StakeShown.of, stakes)], as_of=timestamps.write(as_of))
+
+
+async def _read(  # noqa: C901 - one case for each operation
+    client: Client, operation: Operation, target: str, body: dict[str, Any]
+) -> list[Stake]:
+    match operation:
+        case "change_endpoint":
+            stakes = await get_change_stakes(client, parse_id(ids.ENDPOINT, target), parse_body(EndpointChange, body))
+        case "pause_endpoint" | "disable_endpoint" | "resume_endpoint" | "remove_endpoint":
+            stakes = await get_stakes(client, parse_id(ids.ENDPOINT, target), _ON_ENDPOINTS[operation])
+        case "rotate_secret":
+            overlap = parse_body(SecretGiven, body).overlap_seconds
+            stakes = await get_stakes(client, parse_id(ids.ENDPOINT, target), "rotate", overlap)
+        case "dismiss_skipped_events":
+            wanted = parse_body(EventsToDismiss, body)
+            stakes = await get_dismissal_stakes(client, parse_id(ids.ENDPOINT, target), wanted)
+        case "remove_source" | "rotate_source" | "discard_rejections":
+            stakes = await get_source_stakes(client, parse_id(ids.SOURCE, target), _ON_SOURCES[operation])
+        case "change_tenant":
+            stakes = await tenants.get_change_stakes(client, parse_tenant_id(target), parse_body(TenantChange, body))
+        case "remove_tenant":
+            stakes = await tenants.get_deletion_stakes(client, parse_tenant_id(target))
+        case "revoke_key":
+            key = await keys.get_key(client, parse_id(ids.KEY, target))
+            stakes = (await keys.get_revocation_stakes(client, [key.id]))[key.id]
+        case "remove_event_type":
+            stakes = event_types.deletion_stakes(await event_types.get_event_type(client, target))
+        case "erase_payload":
+            stakes = await erasure.get_payload_stakes(client, parse_id(ids.RECEIPT, target))
+        case "create_erasure":
+            stakes = await erasure.get_erasure_stakes(client, parse_body(erasure.ErasureNew, body), target or None)
+        case _:
+            assert_never(operation)
+    return stakes

@@ -1,0 +1,346 @@
+"""Each kind of interface has one policy for an action that loses something, and shows the service's counts."""
+
+import asyncio
+import html
+import json
+import re
+from dataclasses import dataclass, field
+from typing import get_args
+
+import asyncpg
+import httpx
+import pytest
+
+from relay.services.stakes import Operation
+from tests.cli.commands.resources.organization import acme, operator
+from tests.cli.conftest import run_on_terminal
+from tests.extras.console.harness import Page
+from tests.support.asgi import Reply
+from tests.support.ways import SOURCE, STAKES, all_ways
+
+__all__ = ["acme", "operator"]
+
+ENDPOINT, VENDOR, TENANT = "endpoints/{endpoint}", "sources/{source}", "tenants/{tenant}"
+SETTINGS = "/console/settings"
+
+
+@dataclass(frozen=True)
+class Action:
+    """One action in every interface. An interface without a way to take it is None.
+
+    A page is its path and the fields to change. `file` is a configuration, and `pruned` one that omits the resource.
+    """
+
+    operation: str
+    api: tuple[str, str]
+    command: str
+    console: tuple[str, dict]
+    body: dict = field(default_factory=dict)
+    portal: tuple[str, dict] | None = None
+    svix: str | None = None
+    file: dict | None = None
+    pruned: dict | None = None
+    bulk: str | None = None
+    needs_yes: bool = False
+
+
+LATEST = {"ordering": "key", "latest_only": True}
+ACTIONS = {
+    "replace": Action(
+        "change_endpoint",
+        ("PATCH", ENDPOINT),
+        "endpoints update {endpoint} --ordering key --latest-only true",
+        (f"/console/{ENDPOINT}/edit", {"ordering": "key", "latest_only": "true"}),
+        LATEST,
+        file={"endpoints": {"main": {"url": "http://127.0.0.1:9/hook", **LATEST}}},
+        bulk="endpoints update --all --ordering key --latest-only true",
+    ),
+    "disable": Action(
+        "disable_endpoint",
+        ("POST", f"{ENDPOINT}/disable"),
+        "endpoints disable {endpoint}",
+        (f"/console/{ENDPOINT}/disable", {}),
+    ),
+    "delete": Action(
+        "remove_endpoint",
+        ("DELETE", ENDPOINT),
+        "endpoints delete {endpoint}",
+        (f"/console/{ENDPOINT}/remove", {}),
+        portal=(f"{ENDPOINT}/delete", {}),
+        svix="app/{tenant}/endpoint/main",
+        pruned={"endpoints": {}},
+        needs_yes=True,
+    ),
+    "delete_source": Action(
+        "remove_source",
+        ("DELETE", VENDOR),
+        "sources delete {source}",
+        (f"{SETTINGS}/{VENDOR}/remove", {}),
+        pruned={"sources": {}},
+        needs_yes=True,
+    ),
+    "discard": Action(
+        "discard_rejections",
+        ("DELETE", f"{VENDOR}/rejections"),
+        "sources rejections {source} --discard",
+        (f"{SETTINGS}/{VENDOR}/rejections/discard", {}),
+        needs_yes=True,
+    ),
+    "delete_customer": Action(
+        "remove_tenant",
+        ("DELETE", TENANT),
+        "customers delete {tenant}",
+        (f"{SETTINGS}/{TENANT}/remove", {}),
+        svix="app/{tenant}",
+        needs_yes=True,
+    ),
+    "shorten_retention": Action(
+        "change_tenant",
+        ("PATCH", TENANT),
+        "admin tenants update {tenant} --payload-retention 1d",
+        (f"{SETTINGS}/{TENANT}/settings", {"payload_retention_seconds": "1 day"}),
+        {"payload_retention_seconds": 86_400},
+        file={"settings": {"payload_retention_seconds": 86_400}},
+        needs_yes=True,
+    ),
+}
+
+
+class Backlog:
+    """A tenant with three waiting events of one key, and a request that its source has kept for two days."""
+
+    def __init__(self, acme, dsn, action, *, in_customer):
+        self.acme, self.action = acme, action
+        endpoint = acme.add(None if in_customer else acme.id, when_disabled="skip", uid="main")
+        self.tenant = endpoint["tenant"]
+        for _ in range(3):
+            headers = {"relay-tenant": self.tenant, "relay-ordering-key": "k"}
+            acme.http.post("/v1/events", json={"type": "paid"}, headers=headers).raise_for_status()
+        self.source = acme.call("POST", "sources", self.tenant, name="code", provider="github", secret="right")
+        self.reject_request()
+        asyncio.run(_age_requests(dsn, self.tenant))
+        self.ids = {"endpoint": endpoint["id"], "source": self.source["id"], "tenant": self.tenant}
+        self.key = acme.shell.environment["RELAY_API_KEY"]
+        self.before = self.state()
+        target = self.fill("/".join(action.api[1].split("/")[1:2]))
+        planned = {"operation": action.operation, "id": target, "body": action.body}
+        stakes = self.request("POST", "/v1/stakes", json=planned).json()["stakes"]
+        self.losses = [stake["text"] for stake in stakes if stake["is_loss"]]
+        assert self.losses
+
+    def reject_request(self, number=0):
+        headers = {
+            "x-hub-signature-256": "sha256=" + "0" * 64,
+            "x-github-event": "push",
+            "x-github-delivery": str(number),
+        }
+        assert self.acme.http.post(self.source["ingest_url"], json={"n": number}, headers=headers).status_code == 401
+
+    def fill(self, template):
+        return template.format(**self.ids)
+
+    def request(self, method, path, **options):
+        return self.acme.http.request(method, path, headers={"authorization": f"Bearer {self.key}"}, **options)
+
+    def state(self):
+        """Return what the actions change, and None for whatever is gone."""
+        reads = {
+            ENDPOINT: ("state", "latest_only"),
+            f"{VENDOR}/rejections": ("total",),
+            TENANT: ("payload_retention_seconds",),
+        }
+        found = {path: self.request("GET", f"/v1/{self.fill(path)}").json() for path in reads}
+        return {name: found[path].get(name) for path, names in reads.items() for name in names}
+
+    def assert_shown(self, text):
+        assert all(loss in " ".join(text.split()) for loss in self.losses), text
+
+    def assert_asked(self, text):
+        self.assert_shown(text)
+        assert self.state() == self.before
+
+
+async def _age_requests(dsn, tenant):
+    connection = await asyncpg.connect(dsn)
+    try:
+        await connection.execute(
+            "update rejections set received_at = now() - interval '2 days' where tenant = $1", tenant
+        )
+    finally:
+        await connection.close()
+
+
+def api(backlog, _):
+    method, path = backlog.action.api
+    response = backlog.request(method, f"/v1/{backlog.fill(path)}", json=backlog.action.body or None).raise_for_status()
+    backlog.assert_shown(
+        " ".join(response.json()["warnings"] if response.content else response.headers.get_list("relay-warning"))
+    )
+
+
+def svix(backlog, _):
+    response = backlog.request("DELETE", f"/api/v1/{backlog.fill(backlog.action.svix)}").raise_for_status()
+    backlog.assert_shown(" ".join(response.headers.get_list("relay-warning")))
+
+
+def _on_terminal(backlog, *args):
+    backlog.assert_asked(run_on_terminal(backlog.acme.shell, *args, typed=b"n\n", columns=1000))
+    run_on_terminal(backlog.acme.shell, *args, typed=b"y\n")
+
+
+def _in_script(backlog, *args):
+    if backlog.action.needs_yes:
+        assert backlog.acme.shell.run(*args).returncode == 2
+        assert backlog.state() == backlog.before
+        args = (*args, "--yes")
+    done = backlog.acme.shell.run(*args)
+    assert done.returncode == 0, done.stderr
+    backlog.assert_shown(done.stderr.decode())
+
+
+def _write(directory, config):
+    (directory / "relay.json").write_text(json.dumps(config))
+    return str(directory / "relay.json")
+
+
+def terminal(backlog, _):
+    _on_terminal(backlog, *backlog.fill(backlog.action.command).split())
+
+
+def script(backlog, _):
+    _in_script(backlog, *backlog.fill(backlog.action.command).split())
+
+
+def bulk(backlog, _):
+    backlog.assert_asked(backlog.acme.run(f"{backlog.action.bulk} --dry-run")[1])
+    _on_terminal(backlog, *backlog.action.bulk.split())
+
+
+def apply_on_terminal(backlog, directory):
+    _on_terminal(backlog, "apply", _write(directory, backlog.action.file))
+
+
+def apply_in_script(backlog, directory):
+    _in_script(backlog, "apply", _write(directory, backlog.action.file))
+
+
+def _form(response, path):
+    """Return the fields of the page's form that posts to `path`."""
+    (form,) = re.findall(rf'<form[^>]* action="{re.escape(path)}(?:\?[^"]*)?".*?</form>', response.text, re.DOTALL)
+    page = Page(Reply(response.status_code, {}, form.encode(), ()))
+    return page.form(page.values("name")[0]) | dict.fromkeys(re.findall(r'name="(confirmed)"', form), "yes")
+
+
+def _open_question(backlog, browser):
+    """Sign in, and return the path of the action and the page that asks about it."""
+    sign_in = "/console/sign-in"
+    browser.post(sign_in, data=_form(browser.get(sign_in), sign_in) | {"key": backlog.key})
+    path, fields = backlog.fill(backlog.action.console[0]), backlog.action.console[1]
+    if "/tenants/" not in path:
+        browser.params = {"tenant": backlog.tenant}
+    page = browser.get(re.sub(r"(sources/\w+)/.*", r"\1", re.sub(r"(tenants/\w+)/.*", r"\1/settings", path)))
+    if fields or "/tenants/" in path:
+        page = browser.post(path, data=_form(page, path) | fields)
+    return path, page
+
+
+def _browser(backlog):
+    return httpx.Client(base_url=backlog.acme.http.base_url, trust_env=False, timeout=30, follow_redirects=True)
+
+
+def console(backlog, _):
+    with _browser(backlog) as browser:
+        path, page = _open_question(backlog, browser)
+        backlog.assert_asked(html.unescape(page.text))
+        browser.post(path, data=_form(page, path)).raise_for_status()
+
+
+def portal(backlog, _):
+    token = backlog.request("POST", f"/v1/tenants/{backlog.tenant}/portal-sessions", json={}).json()["token"]
+    path = f"/portal/{backlog.acme.id}/{backlog.fill(backlog.action.portal[0])}"
+    headers = {"authorization": f"Bearer {token}"}
+    backlog.assert_asked(html.unescape(backlog.acme.http.get(path, headers=headers).text))
+    assert backlog.acme.http.post(path, headers=headers, data={"confirmed": "yes"}).status_code == 303
+
+
+DRIVERS = {
+    api: "api",
+    terminal: "command",
+    script: "command",
+    console: "console",
+    portal: "portal",
+    svix: "svix",
+    bulk: "bulk",
+    apply_on_terminal: "file",
+    apply_in_script: "file",
+}
+AFTERWARD = {
+    "replace": {"latest_only": True},
+    "disable": {"state": "disabled"},
+    "delete": {"state": None, "latest_only": None},
+    "delete_source": {"total": None},
+    "discard": {"total": 0},
+    "delete_customer": {"state": None, "latest_only": None, "total": None},
+    "shorten_retention": {"payload_retention_seconds": 86_400, "total": 0},
+}
+CELLS = [(name, driver) for name, action in ACTIONS.items() for driver, way in DRIVERS.items() if getattr(action, way)]
+
+
+@pytest.mark.parametrize(("name", "driver"), CELLS)
+def test_every_interface_shows_the_loss_and_has_the_same_effect(acme, shared_dsn, tmp_path, name, driver):
+    backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=DRIVERS[driver] != "file")
+    driver(backlog, tmp_path)
+    assert backlog.state() == backlog.before | AFTERWARD[name]
+
+
+@pytest.mark.parametrize("name", [name for name, action in ACTIONS.items() if action.pruned])
+def test_a_prune_refuses(acme, shared_dsn, tmp_path, name):
+    backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=False)
+    acme.call("POST", backlog.fill(f"{ENDPOINT}/pause"), acme.id)  # A prune would wait for an active endpoint.
+    before = backlog.state()
+    acme.run(f"apply {_write(tmp_path, backlog.action.pruned)} --prune --yes", code=1)
+    assert backlog.state() == before
+
+
+def test_a_prune_keeps_notice_recipients(acme, tmp_path):
+    recipient = acme.call("POST", "notices/recipients", acme.id, target="http://127.0.0.1:9/notices")
+    acme.add(acme.id)
+    acme.run(f"apply {_write(tmp_path, {'endpoints': {}})} --prune")
+    assert [each["id"] for each in acme.call("GET", "endpoints", acme.id)["data"]] == [recipient["endpoint_id"]]
+
+
+@pytest.mark.parametrize("name", ["delete_source", "discard", "delete_customer"])
+def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_dsn, name):
+    backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=True)
+    with _browser(backlog) as browser:
+        path, page = _open_question(backlog, browser)
+        backlog.reject_request(1)
+        asked_again = browser.post(path, data=_form(page, path))
+        assert backlog.request("DELETE", f"/v1/{backlog.fill(backlog.action.api[1])}?max_kept=1").status_code == 412
+        assert backlog.state() == backlog.before | {"total": 2}
+        browser.post(path, data=_form(asked_again, path)).raise_for_status()
+    assert backlog.state() == backlog.before | AFTERWARD[name]
+
+
+def test_a_terminal_does_not_ask_about_an_edit_that_loses_nothing(acme, shared_dsn):
+    backlog = Backlog(acme, shared_dsn, ACTIONS["replace"], in_customer=True)
+    run_on_terminal(acme.shell, "endpoints", "update", backlog.ids["endpoint"], "--max-age", "1h", typed=b"n\n")
+    assert acme.call("GET", backlog.fill(ENDPOINT), backlog.tenant)["max_age_seconds"] == 3600
+
+
+def test_every_use_case_command_and_route_has_a_row():
+    assert sorted(STAKES) == sorted(all_ways())
+    assert set(STAKES.values()) == {*get_args(Operation), "apply", "named", "-"}
+
+
+@pytest.mark.parametrize("name", [name for name, action in ACTIONS.items() if not action.body])
+@pytest.mark.parametrize(("interface", "prefix"), [("portal", "/portal/"), ("svix", "/api/v1/")])
+def test_an_interface_without_a_driver_has_no_such_way(name, interface, prefix):
+    action = ACTIONS[name]
+    has_way = any(prefix in way and stakes == action.operation for way, stakes in STAKES.items())
+    assert has_way == bool(getattr(action, interface))
+
+
+def test_only_services_compute_stakes():
+    users = {path.relative_to(SOURCE) for path in SOURCE.rglob("*.py") if re.search(r"\bat_stake\b", path.read_text())}
+    assert {path.as_posix() for path in users if "services" not in path.parts} == {"wording/stakes.py"}
