@@ -173,17 +173,18 @@ async def test_ack_that_waits_for_an_apply_does_not_delay_other_acks(harness, pa
     await harness.create(name="ledger", ack="explicit")
     receipt = (await harness.post_event())["receipt_id"]
     await harness.sql("update endpoint_state set failing_since = now()")
+    await harness.sql("update deliveries set status = 'in_flight', attempts = 1, received_at = now()")
     has_given_way, acknowledge = asyncio.Event(), AckStore.acknowledge
 
-    async def observed(*arguments):
+    async def observed(*arguments, **options):
         try:
-            return await acknowledge(*arguments)
+            return await acknowledge(*arguments, **options)
         except StoreBusy:
             has_given_way.set()
             raise
 
     async def ack(consumer):
-        return await harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": consumer, "manual": True})
+        return await harness.send("POST", f"/v1/receipts/{receipt}/acks", {"consumer": consumer})
 
     monkeypatch.setattr(AckStore, "acknowledge", observed)
     async with paused_apply({"endpoints": BEFORE["endpoints"] | {"ledger": {"url": URL, "description": "new"}}}):

@@ -13,6 +13,7 @@ from tests.extras.notices.team import team
 from tests.gateway.api.harness import attempt_record, new_id
 from tests.services.resending.recoveries import recover
 from tests.services.sources.trial_events import create, send_real, send_test
+from tests.support.backfills import install_released_function
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent_through
 from tests.support.failing import age_deliveries, exhaust, fail_script, script_failure, succeed
@@ -164,7 +165,9 @@ async def test_resend_by_id_completes_a_test_that_one_handler_rejected(harness, 
     await assert_consistent_through(harness.database)
 
 
+@pytest.mark.own_database
 async def test_upgrade_discards_the_failed_tests_of_0_5_0(harness, source):
+    await install_released_function(harness, "discard_failed_test")
     await harness.create(source="shop")
     for send in (send_test, send_real):
         await send(harness, source)

@@ -265,7 +265,7 @@ async def test_every_editable_field_can_be_changed(harness: ConsoleHarness, brow
         signature="github",
         headers="X-Key: ***\nX-C: c",
     )
-    assert page.status == 303
+    assert (page.status, "--scope consume" in page.text) == (200, True)  # Explicit acks need a key.
     expected = {
         "name": "books",
         "url": "https://books.example/hook",
