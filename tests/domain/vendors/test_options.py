@@ -138,7 +138,7 @@ def test_invalid_combinations(provider, options, field):
         ("basic", ["password"]),
         ("github", [" ", "a\nb", "\ud800", "a" * 1_025]),
         ("stripe", ["sk_test_1", ",".join(["whsec_a"] * 5)]),
-        ("standard", ["whsec_", "whsec_é", "whpk_QUJD"]),
+        ("standard", ["whsec_", "whsec_é", "whpk_QUJD", f"whpk_{'Q' * 43}.", f"whpk_{'Q' * 43}.a.b"]),
         ("sendgrid", ["SG.key", "QUJD", pem(ec.SECP384R1())]),
     ],
 )

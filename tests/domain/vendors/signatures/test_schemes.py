@@ -3,8 +3,10 @@
 import hmac
 from base64 import b64encode
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
+import standardwebhooks
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from relay.domain.vendors.outcomes import Rejection
@@ -230,6 +232,24 @@ def test_standard_verifies_ed25519_with_a_public_key():
     assert send("standard", forged, secrets=secrets) is Rejection.SIGNATURE_MALFORMED
     challenge = SignedRequest(URL, {"webhook-challenge": "a"}, b"")
     assert send("standard", challenge, secrets=secrets) is Rejection.HANDSHAKE_INVALID
+
+
+def test_standard_verifies_the_librarys_v2a_for_its_own_endpoint_only():
+    signer = standardwebhooks.WebhookAsymmetricSigner("whsk_" + b64encode(bytes(32)).decode())
+    public, unsigned = signer.public_key(), sign("standard", b"{}", event_id="1")
+    signature = signer.sign("ep_1", "1", datetime.fromtimestamp(NOW, UTC), b"{}")
+    request, secrets = with_headers(unsigned, {"webhook-signature": signature}), [f"{public}.ep_1"]
+    assert send("standard", request, secrets=secrets).key == "1"
+    assert send("standard", replace(request, body=b"[]"), secrets=secrets) is Rejection.SIGNATURE_MISMATCH
+    assert send("standard", request, secrets=[f"{public}.ep_2"]) is Rejection.SIGNATURE_MISMATCH
+
+    v1a = b64encode(Ed25519PrivateKey.from_private_bytes(bytes(32)).sign(f"1.{NOW}.{{}}".encode())).decode()
+    for_any_endpoint = with_headers(unsigned, {"webhook-signature": f"v1a,{v1a}"})
+    assert send("standard", for_any_endpoint, secrets=secrets) is Rejection.SIGNATURE_MALFORMED
+
+    reply = send("standard", SignedRequest(URL, {"webhook-challenge": "a"}, b""), secrets=secrets)
+    expected = standardwebhooks.WebhookAsymmetric("ep_1", [public]).endpoint_verification_response("a")
+    assert dict(reply.headers)["webhook-challenge-response"] == expected
 
 
 def test_every_rejection_has_its_own_message():
