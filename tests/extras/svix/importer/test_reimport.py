@@ -10,7 +10,8 @@ import httpx
 import pytest
 
 from relay.command_errors import CommandFailed
-from relay.extras.svix.importer.rejected_values import PLACEHOLDER_NAME, PLACEHOLDER_URL
+from relay.extras.svix.importer.fields import PLACEHOLDER_NAME
+from relay.extras.svix.importer.rejected_values import PLACEHOLDER_URL
 from tests.extras.svix.api.deliveries import (
     SECRET,
     URL,
