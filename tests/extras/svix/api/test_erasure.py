@@ -4,7 +4,7 @@ from hashlib import sha256
 
 import pytest
 
-from tests.extras.svix.api.harness import DEADLINE
+from tests.extras.svix.api.harness import DEADLINE, load_sdk
 from tests.extras.svix.api.resources import MESSAGE, add_endpoint, post
 from tests.support.installation import eventually
 
@@ -25,7 +25,9 @@ async def test_relay_headers_are_honored(server, organization, api, value, subje
     assert (shown["payload"], shown["channels"]) == ({"expired": True}, None)
 
 
-async def test_message_retention_applies_only_after_opting_in(server, organization, api):
+async def test_message_retention_applies_unless_it_is_turned_off(server, organization, api):
+    assert organization.native.get(f"/tenants/{organization.id}").json()["svix_payload_retention"] is True
+    organization.native.patch(f"/tenants/{organization.id}", json={"svix_payload_retention": False}).raise_for_status()
     messages = [post(api, payloadRetentionHours=1).json()]
     organization.native.patch(f"/tenants/{organization.id}", json={"svix_payload_retention": True}).raise_for_status()
     for hours, days in (("soon", None), (None, None), (None, 5), (2, 90)):
@@ -70,3 +72,21 @@ def test_message_that_waits_for_its_erasure_is_not_resent(organization, api, rec
     resent = api.post(f"/app/ada/msg/{message}/endpoint/{endpoint}/resend")
 
     assert (resent.status_code, resent.json()["code"]) == (400, "missing_payload")
+
+
+def test_bulk_expunge_erases_the_listed_messages_of_the_application(organization, api):
+    api.post("/app", json={"name": "Other", "uid": "other"}).raise_for_status()
+    by_id, kept, foreign = (post(api, app=app).json()["id"] for app in ("ada", "ada", "other"))
+    post(api, eventId="by-event-id").raise_for_status()
+    sdk = load_sdk(2)
+
+    def expunge(*references):
+        with sdk.client(organization.server.url, organization.key) as svix:
+            return svix.message.bulk_expunge_content("ada", sdk.api.BulkExpungeContentsIn(ids=references)).results
+
+    erased, absent = dict.fromkeys([by_id, "by-event-id"], "expunged"), dict.fromkeys([foreign, "no"], "not-found")
+    assert expunge(by_id, *erased, *absent) == erased | absent
+    assert expunge(by_id) == {by_id: "not-found"}
+    paths = [f"ada/msg/{by_id}", "ada/msg/by-event-id", f"ada/msg/{kept}", f"other/msg/{foreign}"]
+    payloads = [api.get(f"/app/{path}").json()["payload"] for path in paths]
+    assert payloads == [{"expired": True}] * 2 + [MESSAGE["payload"]] * 2
