@@ -1,4 +1,4 @@
-"""The Svix-compatible API ignores exactly the inputs that docs/reference/api.md lists. It obeys or refuses the others."""
+"""The Svix-compatible API ignores exactly the inputs that docs/reference/api.md lists."""
 
 import re
 from dataclasses import fields
