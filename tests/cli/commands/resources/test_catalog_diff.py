@@ -72,9 +72,9 @@ def test_first_new_values_are_named(diff):
 
 def test_change_to_models_that_refer_to_each_other_reaches_every_type(diff):
     def document(*fields):
-        models = {f"M{n}": having(next=reference(f"M{(n + 1) % 10}")) for n in range(10)}
+        models = {f"M{n}": having(next=reference(f"M{(n + 1) % 100}")) for n in range(100)}
         models["M3"]["properties"] |= having(*fields)["properties"]
         return {f"a.{name}": webhook(reference(name)) for name in models}, models
 
     assert diff(document("id"), document("id", "added")) == []
-    assert len({warning.split()[0] for warning in diff(document("id"), document())}) == 10
+    assert len({warning.split()[0] for warning in diff(document("id"), document()) if "id`" in warning}) == 100

@@ -8,7 +8,7 @@ MARKER = "zq7marker"
 HIDDEN = "risk.scored"
 READERS = {
     "session": {"GET /portal/{organization}/event-types/{type}", "GET /v1/catalog/openapi.json"},
-    "customer": {"GET /v1/config"},
+    "customer": {"GET /v1/catalog/openapi.json"},
 }
 """Some routes that must show each reader the rest of the schema."""
 
@@ -55,7 +55,9 @@ async def test_no_customer_route_shows_a_hidden_type(site, writer):
     )
     await site.admin(f"PATCH /v1/tenants/{site.organization.id}", restrict_customer_keys=False)
     site.tokens["session"] = (await site.admin("POST /v1/tenants/{id}/portal-sessions"))["token"]
-    site.tokens["customer"] = (await site.admin("POST /v1/keys", name="own", scopes=["admin", "ingest"], tenant="ada"))["secret"]
+    site.tokens["customer"] = (await site.admin("POST /v1/keys", name="own", scopes=["admin", "ingest"], tenant="ada"))[
+        "secret"
+    ]
     reads = [route for route in site.routes() if route.startswith("GET")]
     variants = [(route, valid_fields(site, route)) for route in reads]
     variants += [("GET /api/v1/event-type", {"with_content": "true"}), ("GET /v1/schemas/{type}/v2", {})]
