@@ -75,7 +75,7 @@ async def _batches(relay: Deployment, _: Receivers, *, ordering: str = "none") -
     async def noise() -> Figures:
         deadline, accepted, unavailable = time.monotonic() + relay.seconds(SECONDS), 0, 0
         while time.monotonic() < deadline:
-            response = await relay.http.post(f"{relay.url}/v1/events/batch", content=body, headers=headers)
+            response = await relay.http.post(f"{relay.url}/v1/events/batch?atomic=false", content=body, headers=headers)
             if response.status_code == HTTPStatus.SERVICE_UNAVAILABLE:
                 unavailable += 1
             else:

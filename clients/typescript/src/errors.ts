@@ -1,6 +1,7 @@
 import type { components } from "./schema.js";
 
 export type Problem = components["schemas"]["Problem"];
+export type BatchResult = components["schemas"]["EventAccepted" | "EventRefused"];
 
 /** The base class of the client's errors. */
 export class RelayError extends Error {
@@ -39,12 +40,34 @@ export class APIError extends RelayError {
     super(`${status} ${problem.code ?? "error"}: ${problem.detail ?? "Unexpected response."}`);
     this.code = problem.code;
     this.retryAfter = retryAfter;
-    this.retryable = status === 408 || status === 429 || status >= 500 || problem.code === "digest_mismatch";
+    this.retryable = isRetryable(status, problem.code);
   }
 }
 
+/**
+ * Relay did not store some events of a batch. It may have stored the others.
+ *
+ * `status` and `code` are those of the first error, preferring one that is worth a retry.
+ */
+export class BatchError extends APIError {
+  override name = "BatchError";
+
+  /** `results` has each event's result, in the order of the batch. */
+  constructor(readonly results: BatchResult[]) {
+    const problems = results.flatMap((result, index) => ("error" in result ? [{ ...result.error, index }] : []));
+    const cause = problems.find((problem) => isRetryable(problem.status, problem.code)) ?? problems[0]!;
+    super(cause.status, cause, cause.retry_after_seconds);
+    const summary = `Relay did not store ${problems.length} of ${results.length} events`;
+    this.message = `${summary}. The one at index ${cause.index} got ${this.message}`;
+  }
+}
+
+function isRetryable(status: number, code?: Problem["code"]): boolean {
+  return status === 408 || status === 429 || status >= 500 || code === "digest_mismatch";
+}
+
 // A program that uses both `import` and `require` has two copies of each class. `instanceof` accepts either.
-for (const [name, errorClass] of Object.entries({ RelayError, InvalidSignature, APIConnectionError, APIError })) {
+for (const [name, errorClass] of Object.entries({ RelayError, InvalidSignature, APIConnectionError, APIError, BatchError })) {
   const brand = Symbol.for(`relay-webhooks-client.${name}`);
   Object.defineProperty(errorClass.prototype, brand, { value: true });
   Object.defineProperty(errorClass, Symbol.hasInstance, {

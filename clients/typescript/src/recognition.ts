@@ -20,8 +20,9 @@ export interface Received {
 export function isRelaysSuccess(method: string, target: string, { response, bytes, body }: Received): boolean {
   if (!response.ok) return false;
   if (!response.url) return method !== "POST" || body !== bytes || response.status === 204;
-  if (target === "/v1/events") return isReceipt(body);
-  if (target === "/v1/events/batch") return Array.isArray(Object(body).data) && Object(body).data.every(isResult);
+  const [path] = target.split("?");
+  if (path === "/v1/events") return isReceipt(body);
+  if (path === "/v1/events/batch") return Array.isArray(Object(body).data) && Object(body).data.every(isResult);
   // A public route, such as `/healthz`, does not name the version.
   if (!target.startsWith("/v1/")) return !response.headers.get("Content-Type")?.includes("html");
   return response.headers.has("Relay-Version");

@@ -1,10 +1,10 @@
 // The entry point `relay-webhooks-client/web`. Nothing that it imports may need Node.js.
 export { Relay } from "./client.js";
-export type { Accepted, BatchResult } from "./client.js";
+export type { Accepted } from "./client.js";
 export type { EventPayload, EventType } from "./catalog.js";
 export type { ConsumeOptions, Message } from "./consumer.js";
-export { APIConnectionError, APIError, InvalidSignature, RelayError } from "./errors.js";
-export type { Problem } from "./errors.js";
+export { APIConnectionError, APIError, BatchError, InvalidSignature, RelayError } from "./errors.js";
+export type { BatchResult, Problem } from "./errors.js";
 export type { Encoder } from "./json.js";
 export type { BatchEvent, CallOptions, KeyedOptions, RelayOptions, SendOptions } from "./options.js";
 export { Outbox, readOutbox } from "./outbox.js";

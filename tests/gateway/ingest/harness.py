@@ -200,9 +200,9 @@ class Harness:
         return await self.request(headers=(JSON, *headers), body=event() if body is None else body)
 
     async def post_batch(self, body: bytes | Sequence[bytes], *headers: tuple[str, str]) -> Reply:
-        """Post a batch, given as a complete body or as a sequence of elements."""
+        """Post a batch, given as a complete body or as a sequence of elements, as a sender that reads each result."""
         encoded = body if isinstance(body, bytes) else b"[%b]" % b",".join(body)
-        return await self.request(headers=(JSON, *headers), body=encoded, path=BATCH_PATH)
+        return await self.request(headers=(JSON, *headers), body=encoded, path=f"{BATCH_PATH}?atomic=false")
 
     async def subscribe(self, *patterns: str, name: str | None = None) -> UUID:
         """Create an endpoint for these type patterns, or for all types if none is given."""

@@ -58,7 +58,7 @@ def _ingest(relay: Relay) -> Iterator[tuple[str, httpx.Response]]:
     yield "repeated event", post("/v1/events", json=event, headers=key)
     yield "reused idempotency key", post("/v1/events", json=event | {"other": 1}, headers=key)
     yield "event with an unknown header", post("/v1/events", json=event, headers={"relay-chanels": "v1"})
-    yield "batch", post("/v1/events/batch", json=[event | {"payload": {}}, {"payload": {}}])
+    yield "batch", post("/v1/events/batch?atomic=false", json=[event | {"payload": {}}, {"payload": {}}])
     yield "payload", relay.http.get(f"/v1/receipts/{accepted.json()['receipt_id']}/payload")
     path = f"/v1/endpoints/{endpoint['id']}"
     yield "test event", post(f"{path}/test")

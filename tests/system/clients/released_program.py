@@ -30,7 +30,7 @@ with Relay(URL) as relay:
     endpoint = relay.request("POST", "/v1/endpoints", json=pull)
     relay.send("old.sent", 1, ordering_key="k", subject="é")
     asyncio.run(send_async())
-    assert relay.send_batch([Event("old.sent", 3), Event("not a type", 0)])[1].code == "malformed"
+    relay.send_batch([Event("old.sent", 3)])
     with psycopg.connect(DATABASE_URL) as connection:
         outbox.create_table(connection)
         connection.execute("truncate relay_outbox")

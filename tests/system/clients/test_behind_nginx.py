@@ -84,7 +84,7 @@ async def test_a_receipt_proves_a_publish_without_the_header(installation):
         refused = installation.run("keys", "create", "producer", "--scope", "ingest")
         with Relay(installation.environment["RELAY_URL"], key) as relay:
             relay.send("a", {})
-            accepted, rejected = relay.send_batch([Event("a", {}), Event("not a type", {})])
+            accepted, rejected = relay.send_batch([Event("a", {}), Event("not a type", {})], return_errors=True)
             with pytest.raises(APIError, match="Relay-Version"):
                 relay.receipts.get(accepted.receipt_id)
 

@@ -75,7 +75,7 @@ def accepts(api, events):
     for event in events:
         fields = {name.replace("idempotency_key", "event_id"): event[name] for name in event if name != "payload"}
         items.append(b'%b,"payload":%b}' % (json.dumps(fields).encode()[:-1], event["payload"]))
-    response = api.post("/v1/events/batch", content=b"[%b]" % b",".join(items))
+    response = api.post("/v1/events/batch?atomic=false", content=b"[%b]" % b",".join(items))
     if response.status_code == 400:
         return [False]
     return ["error" not in each for each in response.raise_for_status().json()["data"]]

@@ -7,7 +7,16 @@ from uuid import uuid4
 
 import pytest
 
-from relay_client import APIError, AsyncRelay, Event, InvalidRequestError, NotFoundError, Relay
+from relay_client import (
+    APIError,
+    AsyncRelay,
+    BatchError,
+    Event,
+    InvalidRequestError,
+    NotFoundError,
+    RateLimitError,
+    Relay,
+)
 from relay_client.testing import AsyncFakeRelay, FakeRelay
 from tests.support.doc_blocks import block
 from tests.system.conftest import shared_installation
@@ -156,10 +165,38 @@ def test_a_producer_pins_its_schema(relay):
         relay.request("PUT", f"/v1/schemas/bill.paid/{version}", json={"required": [field]})
 
     relay.send("bill.paid", {"amount": 1}, schema="bill.paid/v1")
-    pinned, latest = relay.send_batch(Event("bill.paid", {"amount": 1}, schema=each) for each in ("bill.paid/v1", None))
+    events = (Event("bill.paid", {"amount": 1}, schema=each) for each in ("bill.paid/v1", None))
+    pinned, latest = relay.send_batch(events, return_errors=True)
     assert pinned.receipt_id
     assert isinstance(latest, InvalidRequestError)
     assert str(latest).count(latest.problem["errors"][0]["detail"]) == 1
+
+
+@pytest.mark.parametrize("is_fake", [False, True])
+async def test_batch_raises_with_every_result_unless_errors_are_returned(client, is_fake):
+    if is_fake:
+        client = FakeRelay() if isinstance(client, Relay) else AsyncFakeRelay()
+    events = [Event("a", 1), Event("not a type", 2)]
+    with pytest.raises(BatchError, match="1 of 2") as raised:
+        await done(client.send_batch(events))
+    assert (raised.value.code, raised.value.retryable, raised.value.problem["index"]) == ("malformed", False, 1)
+    returned = await done(client.send_batch(events, return_errors=True))
+    for accepted, rejected in (raised.value.results, returned):
+        assert (accepted, type(rejected)) == (returned[0], InvalidRequestError)
+    with pytest.raises(InvalidRequestError) as raised:
+        await done(client.request("POST", "/v1/events/batch", json=[{"type": "not a type", "payload": 2}]))
+    assert len(raised.value.problem["data"]) == 1
+
+
+def test_partly_limited_batch_is_not_repeated(relay):
+    uid = uuid4().hex
+    relay.customers.put(uid, limits={"events_per_second": 0.05})
+    with pytest.raises(RateLimitError) as limited:
+        relay.request("POST", "/v1/events/batch", json=[{"type": "a", "payload": 1}] * 2, tenant=uid)
+    assert ["error" in each for each in limited.value.problem["data"]] == [False, True]
+    with pytest.raises(BatchError) as raised:
+        relay.send_batch([Event("not a type", 0), Event("a", 1, tenant=uid)])
+    assert (raised.value.status, raised.value.retryable, raised.value.retry_after > 0) == (429, True, True)
 
 
 def test_the_guides_example(relay, receiver):

@@ -5,6 +5,8 @@ from __future__ import annotations
 from datetime import datetime
 from typing import Any
 
+from relay_client._models import Accepted
+
 
 class RelayError(Exception):
     """The base class of the client's exceptions."""
@@ -76,6 +78,21 @@ class RateLimitError(APIError):
 
 class ServerError(APIError):
     """Relay or a proxy failed (5xx)."""
+
+
+class BatchError(APIError):
+    """Relay did not store some events of a batch. It may have stored the others.
+
+    `status` and `code` are those of the first error, preferring one that is worth a retry.
+    """
+
+    results: list[Accepted | APIError]
+    """Each event's result, in the order of the batch."""
+
+    def __str__(self) -> str:
+        failed = sum(isinstance(result, APIError) for result in self.results)
+        summary = f"Relay did not store {failed} of {len(self.results)} events"
+        return f"{summary}. The one at index {self.problem['index']} got {super().__str__()}"
 
 
 _BY_STATUS: dict[int, type[APIError]] = {

@@ -219,7 +219,9 @@ class Actor:
 
     async def _post_batch(self, headers, batch, *, is_expired=False):
         body = json.dumps(batch).encode()
-        reply = await call(self.world.harness.app, "POST", "/v1/events/batch", headers=[*headers, JSON], body=body)
+        reply = await call(
+            self.world.harness.app, "POST", "/v1/events/batch?atomic=false", headers=[*headers, JSON], body=body
+        )
         assert reply.status in ((401,) if is_expired else (200, 202)), (self.flow, reply)
 
     def _own_event(self, number, channel):

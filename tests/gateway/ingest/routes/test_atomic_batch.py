@@ -1,4 +1,4 @@
-"""Tests for `?atomic=true` and `?atomic=prefix` with Relay's own batch format."""
+"""What a failed event does to its batch and to the status, with each value of `atomic` and without one."""
 
 import json
 
@@ -53,7 +53,7 @@ async def post_payloads(harness, payloads, *, is_cloudevents=False, atomic="true
     else:
         events = [{"type": "a", "event_id": event_id, "payload": payload} for event_id, payload in payloads]
     headers = [("Content-Type", "application/cloudevents-batch+json" if is_cloudevents else "application/json")]
-    path = f"/v1/events/batch?atomic={atomic}"
+    path = "/v1/events/batch" if atomic is None else f"/v1/events/batch?atomic={atomic}"
     return await harness.request(headers=headers, body=json.dumps(events).encode(), path=path)
 
 
@@ -95,10 +95,40 @@ async def test_prefix_batch_ends_at_its_first_failure(harness, failing, code):
     await post(harness, "0")
     await harness.put_schema("a/v1", {"not": {"const": 2}})
     reply = await post_payloads(harness, [("1", 1), failing, ("3", 3)], atomic="prefix")
-    codes = [result.get("error", {}).get("code") for result in reply.json()["data"]]
-    assert (codes, await stored(harness)) == ([None, code, "overloaded"], ["0", "1"])
+    assert (codes(reply), await stored(harness)) == ([None, code, "overloaded"], ["0", "1"])
 
 
 async def test_cloudevents_batch_cannot_be_a_prefix_batch(harness):
     reply = await post_payloads(harness, [("1", 1)], is_cloudevents=True, atomic="prefix")
     assert (reply.status, await stored(harness)) == (400, [])
+
+
+def codes(reply):
+    return [result["error"]["code"] if "error" in result else None for result in reply.json()["data"]]
+
+
+@pytest.mark.parametrize("is_cloudevents", [False, True])
+@pytest.mark.parametrize(("atomic", "status"), [(None, 422), ("false", 202)])
+async def test_partly_stored_batch_gets_202_only_on_request(harness, is_cloudevents, atomic, status):
+    not_two = {"not": {"const": 2}}
+    await harness.put_schema("a/v1", not_two | {"properties": {"data": not_two}})
+    events = [("1", 1), ("2", 2), ("", 3), ("4", 4)]
+    reply = await post_payloads(harness, events, is_cloudevents=is_cloudevents, atomic=atomic)
+    assert (reply.status, await stored(harness)) == (status, ["1", "4"])
+    assert codes(reply) == [None, "schema_violation", "malformed", None]
+    assert (await post_payloads(harness, [events[0]], is_cloudevents=is_cloudevents, atomic=atomic)).status == 202
+
+
+async def test_error_that_is_worth_a_retry_decides_the_status(harness):
+    await harness.sql("update tenants set events_per_second = 0.001")
+    events = [("", 0), ("1", 1), ("2", 2)]
+    reply = await post_payloads(harness, events, atomic=None)
+    assert (reply.status, reply.code, reply.json()["index"]) == (429, "rate_limited", 2)
+    assert ("retry-after" in reply.headers, codes(reply)) == (True, ["malformed", None, "rate_limited"])
+    await harness.sql("update tenants set events_per_second = null")
+    assert ((await post_payloads(harness, events, atomic=None)).status, await stored(harness)) == (400, ["1", "2"])
+
+
+async def test_error_has_every_result_of_the_largest_batch(harness):
+    reply = await post_payloads(harness, [("", 0)] * 1000, atomic=None)
+    assert (reply.status, reply.json()["index"], codes(reply)) == (400, 0, ["malformed"] * 1000)

@@ -190,6 +190,6 @@ async def test_batch_returns_first_error_if_nothing_is_accepted(harness: Harness
     malformed, conflicting = {**MEMBERS, "id": 1}, {**MEMBERS, "data": 2}
     assert (await post(malformed, malformed)).status == 400
     assert await harness.stored_nothing()
-    assert (await post(malformed, MEMBERS)).status == 202
-    assert (await post(malformed, MEMBERS)).status == 202  # A duplicate counts as accepted.
+    assert (await post(malformed, MEMBERS)).status == 400
+    assert (await post(MEMBERS, MEMBERS)).status == 202  # A duplicate counts as accepted.
     assert (await post(conflicting, malformed)).status == 409

@@ -19,7 +19,7 @@ def array(*elements: bytes) -> bytes:
 
 
 def results(reply) -> list[str]:
-    assert reply.status == 202, reply.body
+    assert (reply.status == 202) is all("error" not in each for each in reply.json()["data"]), reply.body
     return [each["error"]["code"] if "error" in each else each["event_id"] for each in reply.json()["data"]]
 
 

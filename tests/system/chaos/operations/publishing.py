@@ -35,7 +35,7 @@ def send_batch(world, items):
             fields["schema"] = event.schema_pin
         head = json.dumps(fields)
         entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
-    results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
+    results = world.call(None, "POST", "events/batch?atomic=false", b"[%b]" % b",".join(entries))["data"]
     for (_, event), result in zip(items, results, strict=True):
         expect("valid_requests_succeed", result.get("error"), None, event.id)
         remember_receipt(event, result)

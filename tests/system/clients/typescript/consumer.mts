@@ -17,7 +17,7 @@ await assert.rejects(
 );
 assert.deepEqual(await relay.send("ts.sent", await new Blob(['{"n":1}']).arrayBuffer(), { idempotencyKey: "ts-1" }), sent);
 await assert.rejects(relay.send("ts.sent", NaN), TypeError);
-const results = await relay.sendBatch(["ts.sent", "not a type", "ts.sent"].map((type) => ({ type, payload: null })));
+const results = await relay.sendBatch(["ts.sent", "not a type", "ts.sent"].map((type) => ({ type, payload: null })), { returnErrors: true });
 assert.deepEqual(results.map((each) => "error" in each), [false, true, false]);
 
 const ids: string[] = [];

@@ -31,7 +31,7 @@ await assert.rejects(relay.sendBatch([{ type: "a", payload: {} }]), APIError);
 // A receipt proves a publish, even if a proxy removes `Relay-Version`.
 const receipt = { receipt_id: "rcp_1" };
 globalThis.fetch = async ({ url }) => {
-  const body = url.endsWith("/batch") ? { data: [receipt] } : receipt;
+  const body = url.includes("/batch") ? { data: [receipt] } : receipt;
   return Object.defineProperty(Response.json(body), "url", { value: url });
 };
 assert.deepEqual(await relay.send("a", {}), receipt);

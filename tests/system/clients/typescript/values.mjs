@@ -86,15 +86,31 @@ test("bytes and text arrive unchanged", async () => {
 test("null options are absent, except a batch event's tenant", async () => {
   const names = ["idempotencyKey", "orderingKey", "subject", "contentType", "schema", "envelope", "timestamp", "signal"];
   for (const options of [null, Object.fromEntries(names.map((name) => [name, null]))]) await assertSentAs(1, "1", options);
-  const results = await relay.sendBatch([{ type: "a", payload: 1, tenant: null }, { type: "a" }], null);
+  const { results } = await relay.sendBatch([{ type: "a", payload: 1, tenant: null }, { type: "a" }], null).catch((error) => error);
   assert.deepEqual(results.map((each) => each.error.code), ["malformed", "malformed"]);
+});
+
+test("a batch throws with every result, unless errors are returned", async () => {
+  const events = ["a", "not a type"].map((type) => ({ type, payload: 1, idempotencyKey: crypto.randomUUID() }));
+  const results = await relay.sendBatch(events, { returnErrors: true });
+  assert.deepEqual(results.map((each) => "error" in each), [false, true]);
+  await assert.rejects(relay.sendBatch(events), { name: "BatchError", status: 400, retryable: false, results });
+});
+
+test("a partly limited batch is not repeated", async () => {
+  const tenant = crypto.randomUUID();
+  await relay.customers.put(tenant, { limits: { events_per_second: 0.05 } });
+  const event = { type: "a", payload: 1 };
+  const { problem } = await relay.request("POST", "/v1/events/batch", { body: [event, event], tenant }).catch((error) => error);
+  assert.deepEqual(problem.data.map((each) => "error" in each), [false, true]);
+  await assert.rejects(relay.sendBatch([{ type: "a" }, event], { tenant }), { name: "BatchError", status: 429, retryable: true });
 });
 
 test("a delivery time reaches Relay, and needs a time zone", async () => {
   await assertSentAs(1, "1", { deliverAt: new Date(Date.now() + 60_000) });
   const deliverAt = "9000-01-01T00:00:00+01:00";
   await assert.rejects(relay.send("a", 1, { deliverAt }), { code: "malformed" });
-  assert.equal((await relay.sendBatch([{ type: "a", payload: 1, deliverAt }]))[0].error.code, "malformed");
+  await assert.rejects(relay.sendBatch([{ type: "a", payload: 1, deliverAt }]), { code: "malformed" });
   await assert.rejects(relay.send("a", 1, { deliverAt: "2026-01-01T00:00:00" }), TypeError);
 });
 

@@ -54,17 +54,20 @@ class Gateway:
             if len(events) > _MAX_BATCH_EVENTS:
                 result = _error(413, "payload_too_large", "A batch can have at most 1,000 events.")
             else:
-                result = {"data": self._accept_batch(events, is_prefix=request.url.params.get("atomic") == "prefix")}
+                result = self._accept_batch(events, request.url.params.get("atomic"))
         else:
             raise NotImplementedError(f"The fake has no response. Call `respond({route[0]!r}, {route[1]!r}, json)`.")
         return (result["error"]["status"], result["error"]) if "error" in result else (202, result)
 
-    def _accept_batch(self, events: list[RecordedEvent], *, is_prefix: bool) -> list[dict[str, Any]]:
+    def _accept_batch(self, events: list[RecordedEvent], atomic: str | None) -> dict[str, Any]:
         results: list[dict[str, Any]] = []
         for event in events:
-            has_ended = is_prefix and results and "error" in results[-1]
+            has_ended = atomic == "prefix" and results and "error" in results[-1]
             results.append(_error(503, "overloaded", "An earlier event failed.") if has_ended else self._accept(event))
-        return results
+        failed = [index for index, result in enumerate(results) if "error" in result]
+        if failed and atomic is None:
+            return {"error": {**results[failed[0]]["error"], "index": failed[0], "data": results}}
+        return {"data": results}
 
     def _accept(self, event: RecordedEvent) -> dict[str, Any]:
         fields = {name: value for name, value in asdict(event).items() if name != "content_type"}
