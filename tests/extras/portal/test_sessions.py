@@ -3,7 +3,7 @@
 import asyncio
 import base64
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -76,6 +76,31 @@ async def test_ended_session_is_refused(harness, organization, ending):
     assert await redeem(harness, unused) is None
     await open_session(harness, "/v1/tenants/bob/portal-sessions")
     assert await harness.sql("select from portal_tokens where expires_at <= now()") == []
+
+
+async def test_revoking_a_key_ends_only_the_sessions_that_it_created(harness, organization):
+    admin, other = list(harness.default_headers), await open_session(harness)
+    key = (await harness.send("POST", "/v1/keys", {"name": "embed", "scopes": ["portal"]})).json()
+    harness.default_headers[:] = [bearer(key["secret"])]
+    used, unused, unrecorded = [await open_session(harness) for _ in range(3)]
+    await harness.sql("update portal_tokens set key_id = null where sha256 = sha256($1)", unrecorded["token"].encode())
+    tokens = [await redeem(harness, used), unused["token"], unrecorded["token"], other["token"]]
+    assert [await status_with(harness, each) for each in tokens] == [200] * 4
+
+    harness.default_headers[:] = admin
+    assert (await harness.send("DELETE", f"/v1/keys/{key['id']}")).status == 204
+    assert (await harness.send("POST", "/v1/keys", {"name": "embed", "scopes": ["portal"]})).status == 201
+    assert [await status_with(harness, each) for each in tokens] == [401, 401, 200, 200]
+    assert await redeem(harness, unused) is None
+
+
+@pytest.mark.usefixtures("organization")
+async def test_session_expires_no_later_than_its_key(harness):
+    new = {"name": "embed", "scopes": ["portal"], "expires_at": (datetime.now(UTC) + timedelta(days=1)).isoformat()}
+    key = (await harness.send("POST", "/v1/keys", new)).json()
+    harness.default_headers[:] = [bearer(key["secret"])]
+    assert (await open_session(harness, expires_in_seconds=604_800))["expires_at"] == key["expires_at"]
+    assert (await open_session(harness))["expires_at"] < key["expires_at"]
 
 
 async def test_only_the_organizations_admin_manages_sessions(harness, organization):

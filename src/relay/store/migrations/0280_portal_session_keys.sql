@@ -1,0 +1,5 @@
+-- Record the key that created a portal session, so that the session ends with it.
+
+select lock_alone(array['portal_tokens'::regclass]);
+
+alter table portal_tokens add column key_id uuid;
