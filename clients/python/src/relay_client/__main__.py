@@ -9,7 +9,7 @@ import re
 import ssl
 import sys
 from collections.abc import Sequence
-from typing import NoReturn
+from typing import Any, NoReturn
 
 import httpx
 
@@ -20,8 +20,25 @@ from relay_client._operations import counted, log
 _PROGRAM = "relay-outbox"
 
 
+class _StoreOnce(argparse.Action):
+    """The action of an option that has one value. argparse's own keeps the last of several."""
+
+    def __call__(
+        self, _: argparse.ArgumentParser, namespace: argparse.Namespace, values: object, _flag: str | None = None
+    ) -> None:
+        given: set[str] = vars(namespace).setdefault("given_options", set())
+        if self.dest in given:
+            raise argparse.ArgumentError(self, "it has one value, so pass it once")
+        given.add(self.dest)
+        setattr(namespace, self.dest, values)
+
+
 class _Parser(argparse.ArgumentParser):
-    """A parser whose errors do not repeat a misplaced database URL."""
+    """A parser that rejects a repeated option, and whose errors do not repeat a misplaced database URL."""
+
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        self.register("action", None, _StoreOnce)
 
     def error(self, message: str) -> NoReturn:
         if message.startswith(("unrecognized arguments", "ambiguous option")):
