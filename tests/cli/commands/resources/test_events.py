@@ -92,6 +92,15 @@ def test_a_deep_payload_is_shown_as_text(organization, send):
     assert organization.run_json("events", "show", receipt)["payload"] == payload
 
 
+def test_a_deep_and_wide_payload_is_printed_in_proportion_to_its_size(organization, send):
+    payload = "[" * 900 + '{"a":1.50,"b":"[, é"},' + "0," * 5_000 + "{}" + "]" * 900
+    receipt, _ = send("ada", "/ok", payload=payload.encode())
+    for arguments in (("show", receipt), ("show", receipt, "--text"), ("list", "--payloads", "--json")):
+        assert len(payload) < len(organization.run("events", *arguments).stdout) < 60 * len(payload)
+    shown = json.loads(organization.run("events", "show", receipt).stdout, parse_float=str)
+    assert shown["payload"] == json.loads(payload, parse_float=str)
+
+
 def test_a_customers_event_is_found_read_and_resent(organization, send):
     delivered, endpoint = send("ada", "/ok", "--key", "paid-1")
     failed, _ = send("bob", "/status/400", "--key", "paid-1", "--content-type", "application/zip", payload=b"\xff\x00")
