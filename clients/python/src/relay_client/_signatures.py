@@ -81,6 +81,8 @@ def verify(
 
 
 def _text(value: object) -> str:
+    if isinstance(value, list | tuple):  # A header's lines, as in Lambda's `multiValueHeaders`.
+        return ",".join(map(_text, value))
     return value.decode("latin-1") if isinstance(value, bytes) else str(value)
 
 
