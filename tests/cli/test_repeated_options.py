@@ -4,7 +4,7 @@ import click
 import pytest
 
 from relay.cli.input.options import Command, parse_pairs
-from relay.cli.main import cli
+from relay.cli.main import relay
 from relay_client.__main__ import _parser
 
 
@@ -17,7 +17,7 @@ def commands(command):
 
 def test_every_command_rejects_a_second_value():
     checked = set()
-    for command in commands(cli):
+    for command in commands(relay):
         for option in command.params:
             if isinstance(option, click.Option) and not (option.is_flag or option.multiple):
                 arguments = [option.opts[0], *["a"] * option.nargs, option.opts[-1], *["b"] * option.nargs]
@@ -38,6 +38,11 @@ def test_only_lists_and_plain_flags_can_repeat():
     assert given == {"tag": ("--on", "b"), "yes": True, "on": True}
     with pytest.raises(click.UsageError):
         command.make_context("try", ["--on", "--off"])
+
+
+def test_the_tenant_has_one_value_before_and_after_the_command():
+    with pytest.raises(click.BadParameter):
+        relay.main(["--tenant", "a", "endpoints", "list", "--tenant", "b", "--help"], standalone_mode=False)
 
 
 def test_a_name_in_a_list_of_pairs_has_one_value():

@@ -28,6 +28,14 @@ def test_accepts_asgi_headers_and_only_svix_names():
     verify(BODY, [(name.encode(), value.encode()) for name, value in headers.items() if "svix" in name], NEW.expose())
 
 
+@pytest.mark.parametrize("profile", PROFILES)
+def test_accepts_header_values_that_are_lists(profile):
+    headers = {name: [value] for name, value in signed(profile).items()}
+    verify(BODY, headers, NEW.expose(), **options_for(profile))
+    with pytest.raises(InvalidSignature):
+        verify(b"[]", headers, NEW.expose(), **options_for(profile))
+
+
 def test_profile_excludes_the_others():
     with pytest.raises(InvalidSignature):
         verify(BODY, signed(SignatureProfile.GITHUB), NEW.expose(), profile="relay")

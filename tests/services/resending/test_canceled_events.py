@@ -358,7 +358,8 @@ async def test_request_that_succeeded_in_flight_is_not_left_out(harness, case):
     assert await states(harness) == ["delivered"]
 
 
-async def test_undo_changes_nothing_if_a_subscription_changes_meanwhile(harness, case):
+@pytest.mark.parametrize(("edit", "left_out"), [("event_types = '{order.*}'", 1), ("status = 'paused'", 0)])
+async def test_undo_follows_an_endpoint_that_changes_meanwhile(harness, case, edit, left_out):
     event = await case.start()
     await change(harness, "cancel", event)
     async with harness.database.transaction() as connection:
@@ -366,10 +367,11 @@ async def test_undo_changes_nothing_if_a_subscription_changes_meanwhile(harness,
         body = {"receipt_ids": [event["receipt_id"]]}
         undoing = asyncio.create_task(harness.send("POST", "/v1/receipts/uncancel", body))
         await until_blocked(harness, undoing)
-        await connection.execute("update endpoints set event_types = '{order.*}', revision = revision + 1")
+        await connection.execute(f"update endpoints set {edit}, revision = revision + 1")
 
-    assert (await undoing).status == 503
-    assert (await change(harness, "uncancel", event))["left_out"] == 1
+    reply = await undoing
+    assert (reply.status, reply.json()["count"], reply.json()["left_out"]) == (200, 1, left_out)
+    assert (await states(harness) == ["canceled"]) is bool(left_out)
 
 
 async def test_undo_keeps_the_order_if_nothing_was_sent(harness, case):
