@@ -142,7 +142,8 @@ with locked as materialized (
         rejected = case when n.rejected is null then s.rejected else add_rejected(s, n.rejected, n.signed) end,
         losses = case when n.dropped is null then s.losses else add_loss(s.losses, n.dropped) end,
         unused_secret_id = nullif(s.unused_secret_id, (n.used_secret ->> 'id')::uuid),
-        seen_types = case when n.types is null then s.seen_types else add_seen_types(s.seen_types, n.types -> 'receipts') end
+        seen_types = case when n.types is null then s.seen_types
+                          else add_unreadable(add_seen_types(s.seen_types, n.types -> 'receipts'), n.types -> 'unreadable') end
     from jsonb_to_recordset($activity::text::jsonb) as n (
         id uuid, event jsonb, duplicate jsonb, rejection jsonb, not_kept jsonb, rejected jsonb, signed jsonb,
         dropped jsonb, types jsonb, used_secret jsonb)

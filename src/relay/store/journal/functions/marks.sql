@@ -14,3 +14,8 @@ $$;
 create or replace function tags_of(p_forwarded jsonb) returns text[] language sql immutable strict as $$
     select array(select h.pair ->> 1 from jsonb_array_elements(p_forwarded) as h (pair) where h.pair ->> 0 = 'relay-tag')
 $$;
+
+-- Return whether the event's type should have come from a body that does not parse.
+create or replace function has_unreadable_mark(p_forwarded jsonb) returns boolean language sql immutable as $$
+    select (p_forwarded @> '[["relay-unreadable"]]') is true
+$$;

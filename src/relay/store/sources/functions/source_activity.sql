@@ -79,9 +79,19 @@ begin
         seen := seen || jsonb_build_object(latest.type, jsonb_strip_nulls(jsonb_build_object(
             'at', latest.at, 'receipt_id', latest.id,
             'was_routed', latest.is_routed or (known -> 'was_routed')::boolean,
+            'unreadable_receipt_id', case when not latest.is_routed then known -> 'unreadable_receipt_id' end,
             'missed_since', case when not latest.is_routed
                                  then coalesce((known ->> 'missed_since')::timestamptz, latest.at) end)));
     end loop;
     return (select jsonb_object_agg(t.key, t.value) from (
         select * from jsonb_each(seen) e order by (e.value ->> 'at')::timestamptz desc limit max_types) t);
 end $$;
+
+-- Return a source's latest event types, each with its latest missed event whose body did not parse.
+create or replace function add_unreadable(p_seen jsonb, p_receipts jsonb) returns jsonb language sql immutable as $$
+    select jsonb_object_agg(t.key, case
+        when t.value ? 'missed_since' and p_receipts ? t.key
+        then t.value || jsonb_build_object('unreadable_receipt_id', p_receipts -> t.key)
+        else t.value end)
+    from jsonb_each(p_seen) t
+$$;
