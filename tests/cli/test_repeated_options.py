@@ -41,8 +41,11 @@ def test_only_lists_and_plain_flags_can_repeat():
 
 
 def test_the_tenant_has_one_value_before_and_after_the_command():
+    root = relay.make_context("relay", ["--tenant", "a", "endpoints", "list"])
+    command = relay.load_command("endpoints").load_command("list")
+    command.make_context("list", ["--tenant", "a"], parent=root)
     with pytest.raises(click.BadParameter):
-        relay.main(["--tenant", "a", "endpoints", "list", "--tenant", "b", "--help"], standalone_mode=False)
+        command.make_context("list", ["--tenant", "b"], parent=root)
 
 
 def test_a_name_in_a_list_of_pairs_has_one_value():

@@ -367,7 +367,7 @@ async def test_undo_follows_an_endpoint_that_changes_meanwhile(harness, case, ed
         body = {"receipt_ids": [event["receipt_id"]]}
         undoing = asyncio.create_task(harness.send("POST", "/v1/receipts/uncancel", body))
         await until_blocked(harness, undoing)
-        await connection.execute(f"update endpoints set {edit}, revision = revision + 1")
+        await connection.execute(f"update endpoints set {edit}, revision = revision + 1")  # noqa: S608 - a constant
 
     reply = await undoing
     assert (reply.status, reply.json()["count"], reply.json()["left_out"]) == (200, 1, left_out)

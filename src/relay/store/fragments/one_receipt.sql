@@ -5,6 +5,7 @@ select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.re
        j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us,
        j.committed_at, j.erased_at, r.canceled_at, coalesce(j.channels, '{}') as channels,
        jsonb_path_query_first(j.forwarded, 'strict $[*] ? (@[0] == "relay-query")[1]') #>> '{}' as query,
+       has_unreadable_mark(j.forwarded) as is_unreadable,
        r.expected = 0 and names_no_customer(r.id) as names_no_customer, is_sealed(r.id),
        is_from_vendor(j.tenant, j.source, j.received_at, j.forwarded),
        has_passed_endpoint(r.tenant, r.id)
