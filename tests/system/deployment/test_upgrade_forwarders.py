@@ -1,0 +1,82 @@
+"""The previous release's forwarders may wait at a batch with a rejected event, but they lose and repeat nothing."""
+
+import subprocess
+import sys
+
+import psycopg
+import pytest
+
+from relay_client import Relay, outbox
+from tests.support.forwarding import SqsQueue, item, payloads, start, stop, wait_for
+from tests.support.installation import api
+from tests.support.outbox import count_rows, drop_tables
+from tests.support.releases import PREVIOUS, ReleasedCode
+
+pytestmark = pytest.mark.slow
+
+FORWARD_ONCE = """
+import sys
+from relay_client import APIError, Relay, outbox
+assert outbox.__file__.startswith(sys.argv[3])
+try:
+    outbox.forward(sys.argv[1], Relay(sys.argv[2]), once=True)
+except APIError as error:
+    print(error.code)
+"""
+
+
+@pytest.fixture
+def gateway(installation):
+    """A gateway that rejects the payload 2."""
+    gateway = installation.gateway()
+    with api(gateway) as client:
+        client.put("/v1/schemas/order.paid/v1", json={"not": {"const": 2}}).raise_for_status()
+    return gateway
+
+
+async def test_broker_forwarder(installation, gateway, moto, tmp_path):
+    source, rejected = SqsQueue(moto), SqsQueue(moto, fifo=False)
+    messages = [item(1), item(2), item(3), item(4, type="not a type"), item(5)]
+    source.send((f"order-{number}", body) for number, body in enumerate(messages))
+
+    with ReleasedCode(PREVIOUS, tmp_path).running_in(installation):
+        older = start(installation, gateway, source, "--dead-letter", rejected.url)
+    await payloads(installation, 3)
+    stop(older)
+    assert (source.backlog(), rejected.backlog()) == (len(messages), 0)
+
+    newer = start(installation, gateway, source, "--dead-letter", rejected.url)
+    wait_for(newer, forwarded=3, dead_lettered=2)
+    stop(newer)
+    assert (sorted(await payloads(installation, 3)), source.backlog()) == ([b"1", b"3", b"5"], 0)
+    assert {body for body, _ in rejected.read()} == {messages[1], messages[3]}
+
+
+async def test_outbox_forwarder(installation, gateway, shared_dsn, tmp_path):
+    ReleasedCode(PREVIOUS, tmp_path, "clients/python")
+    client = str(tmp_path / "clients/python/src")
+    with psycopg.connect(shared_dsn, autocommit=True) as db:
+        drop_tables(db)
+        outbox.create_table(db)
+        with db.transaction():
+            for payload in (1, 2, 3):
+                outbox.enqueue(db, "order.paid", payload)
+
+        command = [sys.executable, "-c", FORWARD_ONCE, shared_dsn, gateway.url, client]
+        error = subprocess.check_output(command, env={"PYTHONPATH": client}, text=True, timeout=120)
+        assert (error.strip(), count_rows(db)) == ("schema_violation", 3)
+
+        with Relay(gateway.url) as relay:
+            assert outbox.forward(shared_dsn, relay, once=True) == 2
+        assert (sorted(await payloads(installation, 2)), count_rows(db)) == ([b"1", b"3"], 1)
+        drop_tables(db)
+
+
+async def test_this_forwarder_works_with_the_previous_gateway(installation, moto, tmp_path):
+    with ReleasedCode(PREVIOUS, tmp_path).running_in(installation):
+        gateway = installation.gateway()
+    source, rejected = SqsQueue(moto), SqsQueue(moto, fifo=False)
+    source.send([("a", item(1)), ("b", item(2, type="not a type"))])
+    forwarder = start(installation, gateway, source, "--dead-letter", rejected.url)
+    wait_for(forwarder, forwarded=1, dead_lettered=1)
+    stop(forwarder)
