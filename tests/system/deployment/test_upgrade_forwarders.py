@@ -1,5 +1,6 @@
 """The previous release's forwarders may wait at a batch with a rejected event, but they lose and repeat nothing."""
 
+import asyncio
 import subprocess
 import sys
 
@@ -63,7 +64,9 @@ async def test_outbox_forwarder(installation, gateway, shared_dsn, tmp_path):
                 outbox.enqueue(db, "order.paid", payload)
 
         command = [sys.executable, "-c", FORWARD_ONCE, shared_dsn, gateway.url, client]
-        error = subprocess.check_output(command, env={"PYTHONPATH": client}, text=True, timeout=120)
+        error = await asyncio.to_thread(
+            subprocess.check_output, command, env={"PYTHONPATH": client}, text=True, timeout=120
+        )
         assert (error.strip(), count_rows(db)) == ("schema_violation", 3)
 
         with Relay(gateway.url) as relay:
