@@ -42,7 +42,10 @@ def run(running, client, github, source, tmp_path, monkeypatch):
     environment = {"RELAY_URL": running.gateway.url, **systemd_units.environment(systemd_units.CATCH_UP, tmp_path)}
 
     def run(options="", *, command=COMMAND, code=0, **settings):
-        args = [*command.split()[1:], "--api-url", github.api_url, *options.split()]
+        args = [*command.split()[1:], "--api-url", github.api_url]
+        for flag in {"--repo", "--token-file", "--key-file", "--api-url"}.intersection(args, options.split()):
+            del args[args.index(flag) : args.index(flag) + 2]  # `options` replaces the command's own value.
+        args += options.split()
         out, err = tmp_path / "out", tmp_path / "err"
         with (tmp_path / "in").open("w+") as stdin, out.open("w") as stdout, err.open("w") as stderr:
             status = run_in_process(args, environment | settings, stdin.fileno(), stdout.fileno(), stderr.fileno())
