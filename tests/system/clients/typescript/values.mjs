@@ -98,11 +98,10 @@ test("a batch throws with every result, unless errors are returned", async () =>
 });
 
 test("a partly limited batch is not repeated", async () => {
-  const tenant = crypto.randomUUID();
-  await relay.customers.put(tenant, { limits: { events_per_second: 0.05 } });
+  const { id: tenant } = await relay.customers.put(crypto.randomUUID(), { limits: { events_per_second: 0.05 } });
   const event = { type: "a", payload: 1 };
   const { problem } = await relay.request("POST", "/v1/events/batch", { body: [event, event], tenant }).catch((error) => error);
-  assert.deepEqual(problem.data.map((each) => "error" in each), [false, true]);
+  assert.deepEqual(problem.data?.map((each) => "error" in each), [false, true], problem.detail);
   await assert.rejects(relay.sendBatch([{ type: "a" }, event], { tenant }), { name: "BatchError", status: 429, retryable: true });
 });
 
