@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 
 from relay.admin.doctor.documents import Documents
 from relay.admin.doctor.findings import MAX_LISTED, Finding, Findings, Subject, skipped, warning
-from relay.wording.acks import create_consume_key
-from relay.wording.commands import in_tenant
+from relay.wording.commands import create_consume_key, in_tenant
 
 if TYPE_CHECKING:
     from relay.api_responses import EndpointShown, KeyShown
