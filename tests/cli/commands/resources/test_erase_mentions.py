@@ -169,7 +169,7 @@ def test_event_that_reopens_during_the_question_is_kept(acme, monkeypatch):
     acme.add(acme.id)
     receipt = post(acme, MENTION)
     (delivery,) = acme.call("GET", f"receipts/{receipt}", acme.id)["deliveries"]
-    acme.call("POST", f"receipts/{receipt}/acks", acme.id, delivery_id=delivery["id"])
+    acme.call("POST", f"receipts/{receipt}/acks", acme.id, delivery_id=delivery["id"], manual=True)
 
     def resend_and_confirm(*_, **__):
         return acme.call("POST", f"deliveries/{delivery['id']}/redrive", acme.id)
