@@ -149,9 +149,18 @@ def test_destinations_are_named(source, organization):
     assert "sink_1" in problem["reasons"][0]
 
 
-def test_denied_reads_are_warnings(source, organization):
+def test_denied_reads_are_problems(source, organization):
     application = source.add_application()
     for path in (f"{application}/destination", f"{source.add_endpoint(application)}/oauth"):
         source.responses[path] = httpx.Response(403, json={"detail": "No"})
-    report = source.import_into(organization)
-    assert ([each["kind"] for each in report["warnings"]], report["problems"]) == (["applications", "endpoints"], [])
+    assert sorted(problems(source, organization)) == [("applications", False), ("endpoints", True)]
+
+
+def test_denied_read_does_not_resume_an_endpoint_with_authentication(source, organization):
+    oauth = f"{source.add_endpoint(source.add_application())}/oauth"
+    source.items[oauth] = {"enabled": True}
+    source.import_into(organization)
+
+    source.responses[oauth] = httpx.Response(403, json={"detail": "No"})
+
+    assert problems(source, organization) == [("endpoints", True)]
