@@ -5,6 +5,7 @@ import pytest
 
 from relay.cli.input.options import Command, parse_pairs
 from relay.cli.main import relay
+from relay.cli.output.suggestions import repeat_in
 from relay_client.__main__ import _parser
 
 
@@ -46,6 +47,13 @@ def test_the_tenant_has_one_value_before_and_after_the_command():
     command.make_context("list", ["--tenant", "a"], parent=root)
     with pytest.raises(click.BadParameter):
         command.make_context("list", ["--tenant", "b"], parent=root)
+
+
+@pytest.mark.parametrize("typed", [[], ["--tenant", "a"], ["--tenant=a"], ["--customer", "a"]])
+def test_a_command_that_is_repeated_in_another_tenant_names_only_that_one(typed):
+    command = relay.load_command("endpoints").load_command("list")
+    with command.make_context("list", [*typed, "--", "--tenant"], resilient_parsing=True):
+        assert repeat_in("b") == "list --tenant b -- --tenant"
 
 
 def test_a_name_in_a_list_of_pairs_has_one_value():
