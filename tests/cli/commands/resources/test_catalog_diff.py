@@ -65,6 +65,15 @@ def test_field_that_lists_its_own_type_may_gain_names(diff, is_union):
     assert "a.three" in warning
 
 
+def test_status_that_is_named_like_a_type_may_not_gain_values(diff):
+    def document(*added):
+        payload = having(event={"enum": ["paid", "sent", *added]}, status={"enum": ["paid", "open", *added]})
+        return {name: webhook(payload) for name in ("paid", "sent")}, {}
+
+    warnings = diff(document(), document("refunded"))
+    assert [(each.split()[0], "`status`" in each) for each in warnings] == [("paid", True), ("sent", True)]
+
+
 def test_first_new_values_are_named(diff):
     (warning,) = diff(*(({"a.b": webhook(having(code={"enum": list(codes)}))}, {}) for codes in ("A", "AWXYZ")))
     assert [f'"{code}"' in warning for code in "AWXYZ"] == [False, True, True, True, False]
