@@ -43,7 +43,7 @@ def test_only_escapes_of_the_texts_own_characters_count():
         ("ord_1042", []),
         ("é山", [rb"%\\345\\261\\261%", rb"%\\u5c71%"]),
         ("🎉", [rb"%\\360\\237\\216\\211%", rb"%\\udf89%"]),
-        ("Zoé", [rb"%\\303\\251%", rb"%\\u00e9%", rb"%\\303\\211%", rb"%\\u00c9%"]),
+        ("Zoé", [rb"%\\303\\251%", rb"%\\u00e9%", rb"%\\351%", rb"%\\303\\211%", rb"%\\u00c9%", rb"%\\311%"]),
     ],
 )
 def test_letter_with_the_fewest_spellings_is_required(text, patterns):

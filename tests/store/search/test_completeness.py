@@ -86,6 +86,25 @@ async def test_search_finds_a_form_in_windows_1252(harness, name):
         assert sorted(found) == ["#0", "#1"]
 
 
+@pytest.mark.parametrize(
+    ("name", "codec", "content_type"),
+    [
+        ("Jürgen Šimek", "cp1252", "application/json"),
+        ("Straße 5 €", "cp1252", "application/json; charset=utf-8"),
+        ("Dvořák", "cp1250", "application/json; charset=windows-1250"),
+        ("Dvořák", "cp1250", "text/plain; charset=windows-1250"),
+    ],
+)
+async def test_search_finds_json_that_is_not_utf8(harness, name, codec, content_type):
+    payloads = [f'{{"name":"{name}"}}'.encode(each) for each in (codec, *["utf-8"] * 8)]
+    events = [event_at(second, payload, content_type=content_type) for second, payload in enumerate(payloads)]
+    await store(harness, *events, *(event_at(second, b"other" * 50) for second in range(20, 40)))
+    await build_index(harness)
+    for text in (name, name.upper()):
+        found = [each for page in await pages(harness, text, limits=SearchLimits(600, (6,))) for each in page]
+        assert sorted(found) == sorted(event.envelope.event_id for event in events)
+
+
 async def test_search_finds_other_charsets_among_indexed_matches(harness):
     name = "Dvořák"
     quoted = quote_plus(name, encoding="cp1250")

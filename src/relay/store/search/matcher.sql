@@ -86,7 +86,8 @@ where case
         or (s.escaped ~ '%[89a-f][0-9a-f]|\\[23]'
             and (s.content_type collate "C" ~* 'charset(?!="?utf-8)'
                  or s.escaped ~ '(c|%63)(h|%68)(a|%61)(r|%72)(s|%73)(e|%65)(t|%74)'))
-    when s.content_type collate "C" ~* 'json.*charset(?!="?utf-8)' then true  -- The caller decodes it.
+    -- The caller decodes JSON that names another charset and has a byte beyond ASCII.
+    when s.content_type collate "C" ~* 'charset(?!="?utf-8)' and s.escaped ~ '\\[23]' then true
     when not convert_to(s.escaped, 'SQL_ASCII') like any ($like_patterns::bytea[]) and not (
         -- From the cheapest test: an escape below 256, below 128, and of one of the codes. The cast keeps two digits.
         strpos(s.escaped, '\u00') > 0

@@ -92,6 +92,13 @@ def test_a_deep_payload_is_shown_as_text(organization, send):
     assert organization.run_json("events", "show", receipt)["payload"] == payload
 
 
+def test_json_that_is_not_utf8_is_shown_as_text_and_saved_unchanged(organization, send):
+    payload = '{"city":"Köln"}'.encode("cp1252")
+    receipt, _ = send("ada", "/ok", "--content-type", "text/plain", payload=payload)
+    assert "Köln".encode() in organization.run("events", "show", receipt, "--text").stdout
+    assert organization.run("events", "show", receipt, "--payload").stdout == payload
+
+
 def test_a_deep_and_wide_payload_is_printed_in_proportion_to_its_size(organization, send):
     payload = "[" * 900 + '{"a":1.50,"b":"[, é"},' + "0," * 5_000 + "{}" + "]" * 900
     receipt, _ = send("ada", "/ok", payload=payload.encode())
