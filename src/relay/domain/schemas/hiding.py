@@ -22,7 +22,8 @@ def filter_schema(text: bytes, hidden: FlaggedNames | None) -> bytes:
     stored = parse_schema(text)
     schema = _without_documents(stored)
     if hidden is not None and isinstance(schema, dict):
-        schema = hidden.remove_from(_without_unused_definitions(schema), set())
+        narrowed = hidden.remove_from(_without_unused_definitions(schema), set())
+        schema = _without_unused_definitions(hidden.remove_mentions(narrowed))
     return text if schema == stored else msgspec.json.encode(schema)
 
 
@@ -35,7 +36,7 @@ def _without_documents(schema: object) -> object:
     return map_subschemas(schema, lambda _, subschema: _without_documents(subschema))
 
 
-def _without_unused_definitions(schema: dict[str, Any]) -> object:
+def _without_unused_definitions(schema: Any) -> object:  # noqa: ANN401 - a JSON object
     """Drop the definitions that nothing refers to. A generator can put every type's models in each schema."""
     used = extract(References(schema), schema).schema
     has_components = used.pop("components", None) is not None

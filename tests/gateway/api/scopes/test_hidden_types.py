@@ -24,11 +24,15 @@ def leaky_schema():
         "properties": {
             "tagged": {"oneOf": tagged},
             "untagged": {"anyOf": [{"$ref": "#/$defs/Risk"}, {"properties": {"kept": {}}}]},
-            "name": {"enum": ["invoice.paid", HIDDEN]},
+            "name": {"enum": ["invoice.paid", HIDDEN], "description": f"* `{HIDDEN}` - {MARKER}", "examples": [HIDDEN]},
+            "unlisted": {"enum": ["not.in.the.catalog", HIDDEN]},
+            "conditional": {"if": {"properties": {"type": {"const": HIDDEN}}}, "then": {"$ref": "#/$defs/Then"}},
+            "base": {"discriminator": {"propertyName": "type", "mapping": {HIDDEN: f"#/components/schemas/{MARKER}"}}},
             "document": {"$ref": "#/$defs/Document"},
         },
         "$defs": {
             "Risk": {"title": "Risk", "properties": {MARKER: {}}},
+            "Then": {"required": [MARKER]},
             "Unused": {"properties": {f"{MARKER}_unused": {}}},
             "Document": {"openapi": "3.1.0", "paths": {f"/{MARKER}": {}}},
         },
@@ -94,3 +98,29 @@ async def test_model_that_a_visible_type_shares_stays(site):
     await site.admin("PUT /v1/event-types/{type}", payload_schema=union)
 
     assert (await site.send("viewer", "GET /v1/event-types/{type}")).json()["payload_schema"] == union
+
+
+async def test_organizations_test_event_does_not_show_a_customer_a_hidden_type(site):
+    fields = {"total": {"examples": [1]}, "cause": {"enum": [HIDDEN, "invoice.paid"]}}
+    schema = {"required": list(fields), "properties": fields}
+    await site.admin(f"PUT /v1/event-types/{HIDDEN}", feature_flags=["staff"])
+    await site.admin("PUT /v1/event-types/invoice.voided", payload_schema=schema)
+
+    sent = await site.admin("POST /v1/endpoints/{id}/test", type="invoice.voided")
+
+    assert await site.admin(f"GET /v1/receipts/{sent['receipt_id']}/payload") == {"total": 1, "cause": "invoice.paid"}
+
+
+async def test_customers_preview_does_not_quote_an_inherited_schema(site):
+    await site.admin("PUT /v1/schemas/{type}/v2", properties={"name": {"enum": [HIDDEN, "invoice.paid"]}})
+    await site.admin(f"PUT /v1/event-types/{HIDDEN}", feature_flags=["staff"])
+    await site.admin(f"PATCH /v1/tenants/{site.organization.id}", restrict_customer_keys=False)
+    key = await site.admin("POST /v1/keys", name="own", scopes=["admin", "ingest"], tenant="ada")
+    site.tokens["customer"] = key["secret"]
+    await site.send("customer", "PUT /v1/schemas/{type}/v3", type="object")
+    await site.send("customer", "POST /v1/events", type="invoice.paid", name="invalid")
+
+    preview = await site.send("customer", "POST /v1/schemas/preview", withdraw="invoice.paid/v3")
+
+    assert [each["kind"] for each in preview.json()["impact"]["examples"]] == ["rejected"]
+    assert HIDDEN not in preview.body.decode()
