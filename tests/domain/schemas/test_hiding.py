@@ -1,17 +1,22 @@
-"""A filtered schema keeps no value, condition or annotation that names a hidden type."""
+"""A filtered schema has no whole document, and no part that describes or names a hidden type."""
+
+from dataclasses import replace
 
 import msgspec
 import pytest
 
+from relay.domain.schemas.alternatives import Reader
 from relay.domain.schemas.flagged_names import FlaggedNames
 from relay.domain.schemas.hiding import filter_schema
+from relay.domain.schemas.references import References
+from relay.domain.schemas.shapes import shape_of
 
 HIDDEN = FlaggedNames({"risk.scored": ["staff"], "past_due": ["staff"], "invoice.paid": []}, ())
 
 
-def filtered(field):
+def filtered(field, hidden=HIDDEN):
     schema = {"properties": {"a": field, "b": True}}
-    return msgspec.json.decode(filter_schema(msgspec.json.encode(schema), HIDDEN))["properties"]["a"]
+    return msgspec.json.decode(filter_schema(msgspec.json.encode(schema), hidden))["properties"]["a"]
 
 
 @pytest.mark.parametrize(
@@ -33,3 +38,27 @@ def test_mention_is_removed(field, shown):
 )
 def test_ordinary_value_stays(field):
     assert filtered(field) == field
+
+
+def test_reader_of_every_type_loses_only_whole_documents():
+    assert filtered({"const": "risk.scored"}, None) == {"const": "risk.scored"}
+    assert filtered({"openapi": "3.1.0", "paths": {"/private": {}}}, None) == {}
+
+
+def test_member_with_the_fields_of_a_hidden_type_is_removed():
+    shared = {"properties": {"id": {}}}
+    reference = {"$ref": "#/$defs/A"}
+    fields = {"a": reference, "b": reference, "c": {"type": "array", "items": reference}}
+    own_schema = {"properties": fields, "$defs": {"A": shared}}
+    hidden = replace(HIDDEN, hidden_shapes={shape_of(own_schema, Reader(References(own_schema)))})
+    member = {"properties": {"a": shared, "b": shared, "c": {"type": "array", "items": shared}}}
+
+    assert filtered({"anyOf": [member, shared, {"type": "string"}]}, hidden) == {"anyOf": [shared, {"type": "string"}]}
+
+
+def test_union_that_is_too_complex_to_read_is_removed():
+    nested = {}
+    for _ in range(70):
+        nested = {"allOf": [nested]}
+    union = {"type": "object", "oneOf": [nested, {"properties": {"id": {}}}]}
+    assert filtered(union, replace(HIDDEN, drops_unreadable=True)) == {"type": "object"}
