@@ -5,10 +5,12 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.vendors.options import SCHEME_OPTIONS
+from tests.gateway.api.harness import DEADLINE
 from tests.services.endpoints.editing import destination
 from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.services.sources.rejections import mistyped, retry, send, shown_once
 from tests.services.sources.vendor_sources import rotate, secrets, sql
+from tests.support.installation import eventually
 from tests.support.vendor_requests import HMAC_OPTIONS, source_fields, vendor_secret
 
 URL = "https://example.com/hooks"
@@ -145,6 +147,30 @@ async def test_a_second_rotation_keeps_the_secret_that_is_in_use(harness, set_se
     assert await secrets(harness, source) == [RIGHT, used]
     handler = await destination(harness, source["endpoint"])
     assert (handler.secret.expose(), handler.previous_secret.expose()) == (RIGHT, used)
+
+
+async def test_a_secret_that_verified_a_handshake_is_in_use(harness):
+    old, new, newest = (vendor_secret("slack", name) for name in ("old", "new", "newest"))
+    source = await mistyped(harness, "slack", secret=old)
+    await by_rotation(harness, source, new)
+    assert await send(harness, source, b'{"type": "url_verification", "challenge": "c"}', secret=new) == 200
+    await eventually(
+        lambda: sql(harness, "select unused_secret_id is null from sources where provider = 'slack'"),
+        DEADLINE,
+        "its use",
+    )
+    await by_rotation(harness, source, newest)
+    assert await secrets(harness, source) == [newest, new]
+
+
+async def test_a_secret_may_be_in_use_once_an_older_gateway_has_recorded_a_request(harness):
+    source = await mistyped(harness, secret=OTHER)
+    await by_rotation(harness, source, WRONG)
+    async with harness.database.transaction() as older:
+        await older.execute("select set_config('relay.schema', release_schema('0.13.0')::text, true)")
+        await older.execute("update sources set last_event = last_event")
+    await by_rotation(harness, source, RIGHT)
+    assert await secrets(harness, source) == [RIGHT, WRONG]
 
 
 async def test_undoing_a_mistyped_rotation_drops_the_typo(harness):
