@@ -32,6 +32,11 @@ with removed as (
 insert into rule_changes (version, endpoint_id)
 select (select b.rules from bumped b) + 1 - row_number() over (), r.id from removed r;
 
+-- name: list_vendor_source_ids
+-- parameters: tenant
+-- index: sources_page
+select s.id from sources s where s.tenant = $1 and s.removed_at is null and s.provider is not null;
+
 -- name: revoke_customer_credentials
 -- parameters: tenant
 -- index: keys_page or keys_name, sources_page
