@@ -279,6 +279,21 @@ async def test_an_endpoints_events_arrive_or_were_called_lost(harness, state, ch
     assert len(before) == len(receiver.received) + lost(stakes), (stakes, receiver.received)
 
 
+@pytest.mark.parametrize("reason", ["exhausted", "endpoint_disabled", "unfilterable", "endpoint_removed"])
+async def test_a_deletion_counts_every_dead_letter_and_a_prune_refuses(harness, organization, reason):
+    customer = (await ok(harness, "PUT", "/v1/tenants/ada", {}))["id"]
+    for tenant in (["ada"], []):
+        organization.act_in(*tenant)
+        endpoint = (await harness.create())["id"]
+        await harness.post_event()
+        await exhaust(harness)
+    await harness.sql("update deliveries set dead_reason = $1::text::dead_reason", reason)
+    pruned = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {}}, "prune": True})
+    assert pruned.status == 422
+    for operation, target in (("remove_endpoint", endpoint), ("remove_tenant", customer)):
+        assert lost((await ok(harness, "POST", "/v1/stakes", {"operation": operation, "id": target}))["stakes"]) == 1
+
+
 async def resend_dead_letters(harness, path, deliveries):
     """Resend those that are still dead letters. The edit's script is removed, because a resend follows a repair."""
     await ok(harness, "PATCH", path, {"transformation": None})
@@ -303,12 +318,18 @@ async def test_no_edit_of_a_source_loses_an_event_or_a_request(harness, change):
     assert (len(receiver.received), kept) == (1, 1)
 
 
-async def stored(harness, rejections):
-    """Count the readable payloads, the missing events and the kept requests, after every expiry."""
+async def readable_payloads(harness):
+    """Count the payloads that remain after every expiry."""
     expiry = PayloadExpiry(harness.database, 200)
     while await expiry.take_step():
         pass
     ((payloads,),) = await harness.sql("select count(*) from journal where erased_at is null")
+    return payloads
+
+
+async def stored(harness, rejections):
+    """Count the readable payloads, the missing events and the kept requests."""
+    payloads = await readable_payloads(harness)
     ((missing,),) = await harness.sql("select count(*) from deliveries d where is_missing(d)")
     return payloads, missing, (await ok(harness, "GET", rejections))["total"]
 
@@ -340,6 +361,26 @@ async def test_a_tenants_data_stays_or_was_called_lost(harness, change):
     losses = [lost(stakes, code) for code in ("erased", "expired", "destroyed")]
     assert [old - new for old, new in zip(before, after, strict=True)] == losses
     assert all(losses) == (change.get("payload_retention_seconds") == DAY)
+
+
+async def test_honoring_the_retention_of_svix_messages_again_counts_their_payloads(harness, organization):
+    path = f"/v1/tenants/{organization.id}"
+    await ok(harness, "PATCH", path, {"svix_payload_retention": True})
+    await ok(harness, "PUT", "/v1/tenants/ada", {"payload_retention_seconds": 30 * DAY})
+    organization.act_in("ada")
+    await harness.create()
+    for seconds in (DAY, 3 * DAY, None):
+        receipt = ids.parse(ids.RECEIPT, (await harness.post_event())["receipt_id"])
+        await succeed(harness)
+        await harness.sql("update receipts set payload_retention_seconds = $2 where id = $1", receipt, seconds)
+    organization.act_in()
+    assert await edit(harness, "change_tenant", path, {"svix_payload_retention": False}) == []
+    await backdate(harness.database, [row[0] for row in await harness.sql("select id from receipts")], 2)
+    await harness.sql("update journal set committed_at = now() - interval '2 days'")
+
+    stakes = await edit(harness, "change_tenant", path, {"svix_payload_retention": True})
+
+    assert lost(stakes, "erased") == 3 - await readable_payloads(harness) == 1
 
 
 @pytest.mark.parametrize(("code", "stake"), [(FAILS, ("script_failed", 3)), (None, ("untransformed", 5))])

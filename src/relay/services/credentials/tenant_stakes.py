@@ -8,7 +8,7 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.domain.transformations.script import Script
 from relay.services.context import Context
 from relay.services.endpoints.fates import SCRIPT_SECONDS, ScriptTrial
-from relay.services.endpoints.stakes import read_backlogs
+from relay.services.endpoints.stakes import count_undecided, read_backlogs
 from relay.store.auth.tenants import TenantRow
 from relay.store.endpoints.config import NEWEST
 from relay.store.endpoints.excluded import AffectedDeliveries
@@ -25,8 +25,12 @@ async def change_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> l
     old = tenant.config
     is_unrestricted = old.restrict_customer_keys and not new.restrict_customer_keys and new.kind is old.kind
     edit = EditTenant(lifts_restrictions=is_unrestricted)
-    if seconds := await _shorter_retention(ctx, old, new):
-        found = await count_expiring(ctx.deps.database, tenant.id, seconds, _MAX_EVENTS)
+    seconds = await _shorter_retention(ctx, old, new)
+    starts_honoring = new.svix_payload_retention and not old.svix_payload_retention
+    if seconds or starts_honoring:
+        found = await count_expiring(
+            ctx.deps.database, tenant.id, seconds, _MAX_EVENTS, honors_messages=starts_honoring
+        )
         is_exact = found.examined < _MAX_EVENTS
         skipped = Count(found.skipped, is_exact) if found.skipped else NONE
         edit = replace(edit, payloads=Count(found.payloads, is_exact), skipped=skipped, kept=Count(found.kept))
@@ -71,12 +75,14 @@ async def _count_chat_events(ctx: Context, organization: TenantRow, code: str | 
 
 async def deletion_stakes(ctx: Context, customer: str) -> list[Stake]:
     backlogs: list[Backlog] = []
-    before = NEWEST
+    undecided, before = NONE, NEWEST
     while endpoints := await ctx.endpoints.list(customer, before=before, limit=MAX_LIMIT):
-        backlogs += await read_backlogs(ctx, customer, [endpoint.id for endpoint in endpoints])
+        endpoint_ids = [endpoint.id for endpoint in endpoints]
+        backlogs += await read_backlogs(ctx, customer, endpoint_ids)
+        undecided += await count_undecided(ctx, customer, endpoint_ids)
         before = endpoints[-1].id
     kept, before = 0, NEWEST
     while sources := await ctx.sources.sources(customer, before=before, limit=MAX_LIMIT):
         kept += sum([await ctx.deps.rejections.count(source) for source in sources if source.vendor])
         before = sources[-1].id
-    return at_stake(DeleteCustomer(backlogs, Count(kept)))
+    return at_stake(DeleteCustomer(backlogs, Count(kept), undecided))

@@ -40,6 +40,19 @@ cross join lateral (select b.id from backlog_before($endpoint, cutoff.at) b limi
 cross join lateral (select * from deliveries d0 where d0.id = old.id offset 0) d
 where coalesce(d.redriven_at < cutoff.at, true);
 
+-- name: count_undecided
+-- parameters: tenant, endpoints uuid[], limit
+-- index: deliveries_dead_group or deliveries_dead_endpoint or deliveries_dead_reason
+-- Count the endpoints' dead letters that are not missing events, because they need a decision. See is_missing.
+select count(*) from unnest($endpoints::uuid[]) as e (id)
+cross join unnest('{unfilterable, endpoint_removed, event_missing}'::dead_reason[]) as r (reason)
+cross join lateral (
+    select from deliveries d
+    where d.tenant = $tenant and d.endpoint_id = e.id and d.dead_reason = r.reason
+      and d.status = 'dead' and d.discarded_at is null
+    order by d.dead_at limit $limit
+) dead;
+
 -- name: has_failed_for
 -- parameters: endpoint, disable_after_seconds
 -- index: endpoint_state_pkey

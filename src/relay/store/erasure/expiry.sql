@@ -27,22 +27,29 @@ select greatest(interval '0', now() - least(
 ));
 
 -- name: count_expiring
--- parameters: tenant, seconds integer, days double precision, limit
+-- parameters: tenant, seconds integer or null, honors_messages boolean, days double precision, limit
 -- index: receipts_page, rejections_of_tenant
--- Count what a tenant's new retention would erase now, also in the customers that inherit it.
+-- Count what a tenant's new retention would erase now, also in the customers that inherit it. With `honors_messages`,
+-- add the payloads of its customers' Svix messages that are past their own retention.
 -- An undelivered event keeps its payload, unless it was skipped. At most `limit` receipts are `examined`.
-with cutoff as materialized (select now() - $seconds::integer * interval '1 second' as at),
-members as materialized (
-    select $tenant::text as id
+with members as materialized (
+    select $tenant::text as id, now() - $seconds::integer * interval '1 second' as cutoff, false as honors_messages
     union all
-    select t.id from tenants t where t.parent = $tenant and t.parent <> '' and t.payload_retention_seconds is null
+    select t.id, case when t.payload_retention_seconds is null then now() - $seconds * interval '1 second' end,
+           $honors_messages::boolean
+    from tenants t where t.parent = $tenant and t.parent <> ''
 ),
 old as materialized (
     select r.* from members m cross join lateral (
-        select r0.id, r0.journal_day, r0.outcome, greatest(r0.void_at, r0.canceled_at) as withheld_at from receipts r0
-        where (r0.tenant, r0.id) < (m.id, (select first_id_at(c.at) from cutoff c)) and r0.tenant >= m.id
+        select r0.id, r0.journal_day, r0.outcome, greatest(r0.void_at, r0.canceled_at) as withheld_at,
+               greatest(m.cutoff, case when m.honors_messages
+                                       then now() - r0.payload_retention_seconds * interval '1 second' end) as cutoff
+        from receipts r0
+        where (r0.tenant, r0.id) < (m.id, first_id_at(case when m.honors_messages then now() else m.cutoff end))
+          and r0.tenant >= m.id
         order by r0.tenant desc, r0.id desc limit $limit
     ) r
+    where m.honors_messages or m.cutoff is not null
     limit $limit
 )
 select (select count(*) from old) as examined,
@@ -50,7 +57,7 @@ select (select count(*) from old) as examined,
        coalesce(sum(unfinished.skipped), 0)::bigint as skipped,
        (select count(*) from members m cross join lateral (
             select from rejections k
-            where k.tenant = m.id and coalesce(k.repeated_at, k.received_at) <= (select c.at from cutoff c)
+            where k.tenant = m.id and coalesce(k.repeated_at, k.received_at) <= m.cutoff
               and coalesce(k.repeated_at, k.received_at) > rejection_cutoff(m.id, $days)
             offset 0
         ) k) as kept
@@ -65,4 +72,4 @@ cross join lateral (
       and (d.status::text in ('pending', 'in_flight', 'dead') and d.discarded_at is null) is true
 ) unfinished
 -- A void or canceled event keeps its payload for a day. See payload_deadlines.
-where (r.withheld_at > now() - interval '24 hours') is not true;
+where (r.withheld_at > now() - interval '24 hours') is not true and r.id < first_id_at(r.cutoff);
