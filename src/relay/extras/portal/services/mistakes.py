@@ -1,0 +1,78 @@
+"""Find an endpoint's likely mistakes before a customer saves it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any
+from uuid import UUID
+
+from relay.domain.events.routing import subscribes
+from relay.domain.preview import TRIED_FIELDS
+from relay.services.context import Context, query
+from relay.services.endpoints.duplicates import duplicate_warnings
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.preparation import prepare_endpoint
+from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.snapshot import TenantSnapshot
+from relay.services.preview.service import preview_endpoint, preview_new_endpoint
+from relay.web.problems import ErrorCode, ProblemError
+from relay.wording.impact import unreached_findings
+from relay.wording.stakes import Stake
+
+_REPEATED_URL = "You already have an endpoint with this URL. An event that matches both would arrive twice."
+_NO_EVENTS = "None of your recent events would reach this endpoint. Check its event types, channels and filter."
+
+
+@query(portal=True)
+async def find_mistakes(
+    ctx: Context,
+    endpoint_id: UUID | None,
+    body: EndpointNew | EndpointChange,
+    catalog: Collection[str],
+    *,
+    is_narrowed: bool,
+) -> list[Stake]:
+    """Check the URL and the subscription. `is_narrowed` means that the endpoint will have a filter or channels."""
+    current = None if endpoint_id is None else await load_endpoint(ctx, endpoint_id)
+    prepared = await prepare_endpoint(ctx, current, body, TenantSnapshot(ctx), warns=False)
+    stakes = [Stake("repeated_url", _REPEATED_URL)] if await duplicate_warnings(ctx, current, prepared.config) else []
+    if warnings := await _warn_of_unreached(ctx, endpoint_id, body, catalog, is_narrowed=is_narrowed):
+        stakes.append(Stake("unreached", " ".join(warnings)))
+    return stakes
+
+
+async def _warn_of_unreached(
+    ctx: Context,
+    endpoint_id: UUID | None,
+    body: EndpointNew | EndpointChange,
+    catalog: Collection[str],
+    *,
+    is_narrowed: bool,
+) -> list[str]:
+    """Warn if no recent event would reach the endpoint, and name the types that its new channels would stop."""
+    if body.model_fields_set.isdisjoint(TRIED_FIELDS):
+        return []
+    try:
+        if isinstance(body, EndpointNew):
+            impact = await preview_new_endpoint(ctx.client, body)
+        else:
+            assert endpoint_id is not None, "a change has an endpoint"
+            impact = (await preview_endpoint(ctx.client, endpoint_id, body, as_active=True)).impact
+    except ProblemError as rejection:
+        if rejection.problem.code is not ErrorCode.RATE_LIMITED:
+            raise
+        return ["We could not check these settings against your recent events."]
+    remaining = sum(part.current for part in impact.breakdown) - impact.removed + impact.added
+    warnings = []
+    if impact.checked and not remaining:
+        # An event of another type says nothing about the channels or the filter.
+        of_its_types = [each for each in impact.examples if subscribes(body.event_types or ["*"], each.type, "")]
+        examples = of_its_types if is_narrowed else impact.examples
+        warnings = [_NO_EVENTS, *(f"For example, {each.type}: {each.reason}" for each in examples[:1])]
+    unlisted = [pattern for pattern in body.event_types or () if "*" not in pattern and pattern not in catalog]
+    if not impact.checked and catalog and unlisted:
+        warnings.append(f"The catalog does not list {', '.join(unlisted[:5])}. Check the spelling.")
+    if isinstance(body, EndpointChange):
+        shown: Any = impact.model_dump(mode="json", by_alias=True)
+        warnings += [finding.sentence for finding in unreached_findings(shown)]
+    return warnings
