@@ -37,7 +37,7 @@ class Action:
     console: tuple[str, dict]
     body: dict = field(default_factory=dict)
     portal: tuple[str, dict] | None = None
-    svix: str | None = None
+    svix: tuple[str, str, dict | None] | None = None
     file: dict | None = None
     pruned: dict | None = None
     bulk: str | None = None
@@ -60,6 +60,7 @@ ACTIONS = {
         ("POST", f"{ENDPOINT}/disable"),
         "endpoints disable {endpoint}",
         (f"/console/{ENDPOINT}/disable", {}),
+        svix=("PATCH", "app/{tenant}/endpoint/main", {"disabled": True}),
     ),
     "delete": Action(
         "remove_endpoint",
@@ -67,7 +68,7 @@ ACTIONS = {
         "endpoints delete {endpoint}",
         (f"/console/{ENDPOINT}/remove", {}),
         portal=(f"{ENDPOINT}/delete", {}),
-        svix="app/{tenant}/endpoint/main",
+        svix=("DELETE", "app/{tenant}/endpoint/main", None),
         pruned={"endpoints": {}},
         needs_yes=True,
     ),
@@ -91,7 +92,7 @@ ACTIONS = {
         ("DELETE", TENANT),
         "customers delete {tenant}",
         (f"{SETTINGS}/{TENANT}/remove", {}),
-        svix="app/{tenant}",
+        svix=("DELETE", "app/{tenant}", None),
         needs_yes=True,
     ),
     "shorten_retention": Action(
@@ -179,7 +180,8 @@ def api(backlog, _):
 
 
 def svix(backlog, _):
-    response = backlog.request("DELETE", f"/api/v1/{backlog.fill(backlog.action.svix)}").raise_for_status()
+    method, path, body = backlog.action.svix
+    response = backlog.request(method, f"/api/v1/{backlog.fill(path)}", json=body).raise_for_status()
     backlog.assert_shown(" ".join(response.headers.get_list("relay-warning")))
 
 
@@ -322,6 +324,16 @@ def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_ds
     assert backlog.state() == backlog.before | AFTERWARD[name]
 
 
+def test_the_svix_api_reports_the_events_that_a_new_script_fails(acme, shared_dsn):
+    backlog = Backlog(acme, shared_dsn, ACTIONS["replace"], in_customer=True)
+    script = {"code": "function handler(webhook) { throw new Error('no'); }", "enabled": True}
+    planned = {"operation": "change_endpoint", "id": backlog.ids["endpoint"], "body": {"transformation": script}}
+    (stake,) = backlog.request("POST", "/v1/stakes", json=planned).json()["stakes"]
+    response = backlog.request("PATCH", backlog.fill("/api/v1/app/{tenant}/endpoint/main/transformation"), json=script)
+    assert stake["count"] == 3
+    assert stake["text"] in response.headers.get_list("relay-warning")
+
+
 def test_a_terminal_does_not_ask_about_an_edit_that_loses_nothing(acme, shared_dsn):
     backlog = Backlog(acme, shared_dsn, ACTIONS["replace"], in_customer=True)
     run_on_terminal(acme.shell, "endpoints", "update", backlog.ids["endpoint"], "--max-age", "1h", typed=b"n\n")
@@ -330,17 +342,21 @@ def test_a_terminal_does_not_ask_about_an_edit_that_loses_nothing(acme, shared_d
 
 def test_every_use_case_command_and_route_has_a_row():
     assert sorted(STAKES) == sorted(all_ways())
-    assert set(STAKES.values()) == {*get_args(Operation), "apply", "named", "-"}
+    assert set(",".join(STAKES.values()).split(",")) == {*get_args(Operation), "apply", "named", "reported", "-"}
 
 
 @pytest.mark.parametrize("name", [name for name, action in ACTIONS.items() if not action.body])
 @pytest.mark.parametrize(("interface", "prefix"), [("portal", "/portal/"), ("svix", "/api/v1/")])
 def test_an_interface_without_a_driver_has_no_such_way(name, interface, prefix):
     action = ACTIONS[name]
-    has_way = any(prefix in way and stakes == action.operation for way, stakes in STAKES.items())
+    has_way = any(prefix in way and action.operation in stakes.split(",") for way, stakes in STAKES.items())
     assert has_way == bool(getattr(action, interface))
 
 
 def test_only_services_compute_stakes():
-    users = {path.relative_to(SOURCE) for path in SOURCE.rglob("*.py") if re.search(r"\bat_stake\b", path.read_text())}
+    users = {
+        path.relative_to(SOURCE)
+        for path in SOURCE.rglob("*.py")
+        if re.search(r"\bat_stake\b|\bStake\(", path.read_text())
+    }
     assert {path.as_posix() for path in users if "services" not in path.parts} == {"wording/stakes.py"}
