@@ -173,7 +173,7 @@ async def test_changed_form_is_asked_about_again_and_saves_its_secret(visitor, t
     await page.fill("#headers", f"Authorization: Bearer {SECRET}")
     await page.fill("#event_types", "b\nc")
     await save.click()
-    await expect(question).to_contain_text("1 undelivered event")
+    await expect(question).to_contain_text("1 waiting event")
     await expect(page.locator("#excluded-error")).to_have_count(0)
     await save.click()
     await expect(page.locator("#excluded-error")).to_be_in_viewport()
