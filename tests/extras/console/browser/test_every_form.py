@@ -182,7 +182,7 @@ async def test_changed_form_is_asked_about_again_and_saves_its_secret(visitor, t
     await page.check("[name=excluded][value=cancel]")
     await page.fill("#event_types", "c")
     await save.click()
-    await expect(question).to_contain_text("3 undelivered events")
+    await expect(question).to_contain_text("3 waiting events")
     tenant.send("a")
     await save.click()
     await expect(page.get_by_text("Canceled 4 events")).to_be_in_viewport()
