@@ -88,7 +88,7 @@ async def test_new_channel_keeps_the_skipped_events(harness):
     endpoint, events = await outage(harness)
     (warning,) = (await edit(harness, endpoint, channels=["v1"]))["warnings"]
     await recover(harness)
-    assert "2 undelivered events" in warning
+    assert "2 missing events" in warning
     assert (await pending(harness, endpoint)).keys() == receipts(*events)
 
 
