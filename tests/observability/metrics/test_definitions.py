@@ -122,7 +122,7 @@ def test_every_metric_has_help_text() -> None:
     [
         (
             definitions.GATEWAY_REJECTS,
-            "credential signature scope size content_type malformed schema idempotency loop rate_limit",
+            "credential certificate signature scope size content_type malformed schema idempotency loop rate_limit",
         ),
         (definitions.GATEWAY_FAILURES, "internal journal_quorum database_unavailable overloaded draining"),
         (definitions.ATTEMPTS, "success retryable permanent deferred"),
