@@ -25,6 +25,14 @@ from tests.support.servers.nginx import proxy
 from tests.support.servers.pgbouncer import PgBouncer
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 
+FORWARD_BEFORE_THE_UPGRADE = """
+import os, sys, httpx
+from relay_client import Relay, outbox
+http = httpx.Client(params={"atomic": "false"})
+outbox.forward(sys.argv[1], Relay(os.environ["RELAY_URL"], os.environ["RELAY_API_KEY"], http_client=http), once=True)
+"""
+"""A released forwarder marks rejected rows only after a 202. `atomic=false` gets its own release's response."""
+
 
 class Organization(Relay):
     """A client for a new organization. It records the payloads that it posts in batches, and the accepted ones."""
@@ -215,8 +223,9 @@ def test_rows_that_a_released_forwarder_rejected_heal_with_their_schema(db, shar
     outbox.enqueue(db, "b", 2, ordering_key="k")
     outbox.enqueue(db, "b", "forwarded by 0.2.0")
     with ReleasedCode(RELEASES[1], tmp_path, "clients/python/src").running_in(relay):
-        command = [sys.executable, "-m", "relay_client", "forward", "--once", "--database-url", shared_dsn]
+        command = [sys.executable, "-c", FORWARD_BEFORE_THE_UPGRADE, shared_dsn]
         subprocess.run(command, env=relay.environment, timeout=60, check=True)
+    assert (count_rows(db), count_rows(db, "error is not null")) == (3, 2)
     relay.add_customer("ada")
     outbox.forward(shared_dsn, relay, once=True)
     assert relay.accepted == [0, 1, 2]
