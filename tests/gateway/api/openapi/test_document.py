@@ -134,6 +134,7 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
     }
     vendor = (await harness.send("POST", "/v1/sources", {"name": "vendor", "provider": "token"})).json()
     test_path = f"/v1/sources/{vendor['id']}/test"
+    customer = bodies["preview_stakes"]["id"]
     for name, body in bodies.items():
         operation = operations()[name]
         path = operation["path"].replace("{id}", ids.get(operation["path"].split("/")[2], ""))
@@ -148,10 +149,10 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
             value = body | {"receipt_id": (await harness.send("POST", test_path)).json()["receipt_id"]}
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"], "manual": True}
-        if name in ("create_portal_session", "put_customer"):
+        if name in ("create_portal_session", "put_customer", "preview_stakes"):
             await harness.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
-            await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": "ada"})
-            path = operation["path"].format(id="ada")
+            await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": customer})
+            path = operation["path"].format(id=customer)
         for each in operation.get("parameters", ()):
             if each["in"] == "path" and each["name"] != "id":
                 path = path.replace(f"{{{each['name']}}}", each["schema"]["examples"][0])

@@ -35,7 +35,7 @@ _ENDPOINT = {
     "oauth2": {"token_url": f"https://example.com/?key={CREDENTIAL}", "client_id": "a", "client_secret": CREDENTIAL},
 }
 _CONFIGURATION = ("tenants", "endpoints", "keys", "sources", "secrets", "schemas", "event_types", "erasures")
-_IN_ORGANIZATION = re.compile(r"/(tenants|customers|event-types|schemas)")
+_IN_ORGANIZATION = re.compile(r"/(tenants|customers|event-types|schemas|stakes)")
 
 
 class Site:

@@ -12,6 +12,7 @@ def valid_fields(site, route):
     """Return the fields that a route needs in order to succeed."""
     needed = {
         r"PUT /api/v1/app/\{app\}": {"name": "Renamed", "uid": "ada"},
+        r"POST /v1/stakes": {"operation": "change_tenant", "id": "ada", "body": {"name": "Renamed"}},
         r"POST .*/portal-sessions": {"read_only": True},
         r"POST .*/app-portal-access/.*": {"readOnly": True},
         r"POST .*/(replays|recoveries|recover|replay-missing|bulk-replay)|GET .*/export": {"since": site.since},

@@ -16,7 +16,7 @@ NEED_NO_STORED_RESPONSE = {
         discard_dead_letters""",
     "They change nothing": """
         preview_endpoint test_filter test_transformation preview_schema preview_schema_changes listen
-        sign_listened_event""",
+        sign_listened_event preview_stakes""",
     "They set a state, so a repeat does no more": """
         apply_config pause_endpoint disable_endpoint resume_endpoint dismiss_skipped_events acknowledge cancel_receipts
         uncancel_receipts remove_notice_recipient retry_rejections""",
