@@ -62,3 +62,49 @@ def test_union_that_is_too_complex_to_read_is_removed():
         nested = {"allOf": [nested]}
     union = {"type": "object", "oneOf": [nested, {"properties": {"id": {}}}]}
     assert filtered(union, replace(HIDDEN, drops_unreadable=True)) == {"type": "object"}
+
+
+PAYLOAD = {"properties": {"type": {"const": "risk.scored"}, "score": {}, "account": {"$ref": "#/$defs/Account"}}}
+ACCOUNT = {"properties": {"id": {}}}
+REFERENCE = {"$ref": "#/$defs/Risk"}
+
+
+@pytest.mark.parametrize(
+    ("field", "shown"),
+    [
+        (PAYLOAD, {}),
+        (REFERENCE | {"description": "The score."}, {}),
+        ({"anyOf": [REFERENCE, {"type": "null"}]}, {}),
+        ({"allOf": [REFERENCE]}, {}),
+        ({"type": "array", "items": REFERENCE}, {"type": "array", "items": {}}),
+        ({"additionalProperties": REFERENCE}, {"additionalProperties": {}}),
+    ],
+)
+def test_hidden_payload_is_emptied_and_a_shared_model_stays(field, shown):
+    shared = {"account": {"$ref": "#/$defs/Account"}}
+    schema = {"properties": {"cause": field} | shared, "$defs": {"Risk": PAYLOAD, "Account": ACCOUNT}}
+
+    result = msgspec.json.decode(filter_schema(msgspec.json.encode(schema), HIDDEN))
+
+    assert result == {"properties": {"cause": shown} | shared, "$defs": {"Account": ACCOUNT}}
+
+
+@pytest.mark.parametrize("tag", [{"event": {"const": "risk.scored"}}, {"type": {"const": "past_due"}}])
+def test_uncertain_tag_hides_only_a_model_with_a_hidden_types_fields(tag):
+    model = {"properties": tag | {"score": {}}}
+    hidden = replace(HIDDEN, hidden_shapes={shape_of(model, Reader(References(model)))})
+
+    assert "score" in filtered(model)["properties"]
+    assert filtered(model, hidden) == {}
+
+
+def test_envelope_of_hidden_and_visible_types_stays():
+    envelope = {"properties": {"type": {"enum": ["risk.scored", "invoice.paid"]}, "id": {}}}
+    assert filtered(envelope) == {"properties": {"type": {"enum": ["invoice.paid"]}, "id": {}}}
+
+
+def test_payload_that_is_too_complex_to_read_is_emptied():
+    nested = {"properties": {"type": {"const": "risk.scored"}, "score": {}}}
+    for _ in range(70):
+        nested = {"allOf": [nested]}
+    assert filtered({"items": nested}, replace(HIDDEN, drops_unreadable=True)) == {"items": {}}
