@@ -133,7 +133,7 @@ def input_file(data):
     with suppress(InvalidFile):
         json.loads(decode_json(data).decode(), parse_int=str)
     with suppress(InvalidFile):
-        for event in decode_batch([data]):
+        for _, event in decode_batch([data]):
             json.loads(event.decode(), parse_int=str)
 
 

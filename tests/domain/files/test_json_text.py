@@ -24,7 +24,17 @@ def rejection(decode, text):
 
 def decode_batch(data, chunk_bytes=5):
     """Decode in small chunks, so that every test crosses their boundaries."""
+    return [event for _, event in events_with_lines(data, chunk_bytes)]
+
+
+def events_with_lines(data, chunk_bytes):
     return list(json_text.decode_batch(data[start : start + chunk_bytes] for start in range(0, len(data), chunk_bytes)))
+
+
+@pytest.mark.parametrize("chunk_bytes", [1, 5, 1_000])
+def test_each_event_has_its_first_line(chunk_bytes):
+    data = b'{}\r\n\n{"a":\n1} {}\n[\n{\n},\n{}]\n{}'
+    assert [line for line, _ in events_with_lines(data, chunk_bytes)] == [1, 3, 4, 6, 8, 9]
 
 
 @pytest.mark.parametrize(("last", "line", "column"), [(b'{"a":\n 1 2}', 4, 4), (b"{]", 3, 5), (b'"\xff"', 3, None)])
@@ -47,7 +57,7 @@ def test_line_that_was_cut_short_is_named(after, chunk_bytes):
 def test_batch_is_read_only_as_far_as_needed():
     chunks = iter([b'{"a": 1}\n', *[b"{]\n"] * 100])
     events = json_text.decode_batch(chunks)
-    assert next(events) == b'{"a": 1}'
+    assert next(events) == (1, b'{"a": 1}')
     with pytest.raises(InvalidFile):
         next(events)
     assert len(list(chunks)) > 90

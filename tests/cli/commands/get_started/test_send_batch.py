@@ -43,8 +43,15 @@ def test_json_array_is_read_from_stdin(relay: Service, shell: Shell) -> None:
 def test_rejected_event_exits_1_and_others_are_accepted(shell: Shell) -> None:
     done = shell.run("send", "--batch", "-", stdin=event(b"1") + b'\n{"payload": 2}\n' + event(b"3"))
     assert done.returncode == 1
-    assert (numbers(only_line(done.stderr))[0], "type_missing" in only_line(done.stderr)) == (2, True)
+    error, repeat_warning = done.stderr.splitlines()
+    assert (numbers(error)[0], "type_missing" in error, "event_id" in repeat_warning) == (2, True, True)
     assert ["error" in each for each in json.loads(done.stdout)["data"]] == [False, True, False]
+
+
+def test_rejected_event_is_named_by_its_line_and_id(shell: Shell) -> None:
+    events = b'{"type": "in.batch", "event_id": "kept", "payload": 1}\n\n\n{"event_id": "untyped", "payload": 2}'
+    error = only_line(shell.run("send", "--batch", "-", stdin=events).stderr)
+    assert (list(numbers(error)[:2]), "untyped" in error) == ([2, 4], True)
 
 
 @pytest.mark.parametrize(
@@ -82,8 +89,8 @@ def test_large_batch_is_split_into_ordered_requests(offline: Shell) -> None:
 
 
 def test_requests_are_split_by_size() -> None:
-    requests = batch._requests([b"x" * 60, b"x" * 30, b"x" * 200, b"x"], max_bytes=100)
-    assert [[len(each) for each in request] for request in requests] == [[60, 30], [200], [1]]
+    requests = batch._requests([batch._Event(1, b"x" * size) for size in (60, 30, 200, 1)], max_bytes=100)
+    assert [[len(each.text) for each in request] for request in requests] == [[60, 30], [200], [1]]
 
 
 def test_error_midway_reports_progress(offline: Shell) -> None:
