@@ -36,6 +36,16 @@ def test_accepts_header_values_that_are_lists(profile):
         verify(b"[]", headers, NEW.expose(), **options_for(profile))
 
 
+@pytest.mark.parametrize(
+    ("profile", "prefix"), [(SignatureProfile.STANDARD, "webhook"), (SignatureProfile.SVIX, "svix")]
+)
+def test_accepts_a_signature_among_several_header_values(profile, prefix):
+    headers = {name: value for name, value in signed(profile).items() if name.startswith(prefix)}
+    name = f"{prefix}-signature"
+    lines = ["v1,b3RoZXI=", *headers[name].split(), "v1,b3RoZXI="]
+    verify(BODY, headers | {name: lines}, NEW.expose())
+
+
 def test_profile_excludes_the_others():
     with pytest.raises(InvalidSignature):
         verify(BODY, signed(SignatureProfile.GITHUB), NEW.expose(), profile="relay")

@@ -59,9 +59,7 @@ def verify(
     if not isinstance(body, bytes | bytearray | memoryview | str):
         raise TypeError("`body` must be the raw request body, not parsed JSON.")
     raw = body.encode(errors="surrogatepass") if isinstance(body, str) else bytes(body)
-    pairs = headers.items() if hasattr(headers, "items") else headers
-    lowered = {_text(name).lower(): _text(value).strip() for name, value in pairs}
-    candidates = [each for each in _parse(lowered) if each.signatures and profile in (None, each.profile)]
+    candidates = [each for each in _parse(_by_name(headers)) if each.signatures and profile in (None, each.profile)]
     if not candidates:
         raise InvalidSignature("The request has no signature.")
     if profile is None:
@@ -80,9 +78,19 @@ def verify(
         raise InvalidSignature(f"The signature's timestamp is more than {tolerance:g} seconds from this clock.")
 
 
+def _by_name(headers: _Headers | Iterable[tuple[Any, Any]]) -> dict[str, str]:
+    """Return each header by its lowercase name. A list has a header's lines, as in Lambda's `multiValueHeaders`."""
+    pairs = headers.items() if hasattr(headers, "items") else headers
+    joined = {}
+    for given_name, value in pairs:
+        name = _text(given_name).lower()
+        lines = value if isinstance(value, list | tuple) else [value]
+        separator = " " if name in ("webhook-signature", "svix-signature") else ","
+        joined[name] = separator.join(map(_text, lines)).strip()
+    return joined
+
+
 def _text(value: object) -> str:
-    if isinstance(value, list | tuple):  # A header's lines, as in Lambda's `multiValueHeaders`.
-        return ",".join(map(_text, value))
     return value.decode("latin-1") if isinstance(value, bytes) else str(value)
 
 
