@@ -104,6 +104,8 @@ def test_expression_in_a_body_is_refused(api, app, collection, item, listed, que
     body = item | {listed: None, query: 'all("eu", not("internal"))'}
     for method, path in (("POST", ""), ("PUT", "/one"), ("PUT", "/new"), ("PATCH", "/one")):
         assert error_of(api.request(method, collection + path, json=body)) == (422, f"body.{query}")
+    (error,) = api.patch(f"{collection}/one", json={query: "eu"}).json()["detail"]
+    assert (f"`{query}`" in error["msg"], f"`{listed}`" in error["msg"]) == (True, True)
     api.patch(f"{collection}/one", json={query: None}).raise_for_status()
     assert [each[listed] for each in api.get(collection).json()["data"]] == [["eu"]]
 
