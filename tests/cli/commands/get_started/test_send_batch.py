@@ -43,7 +43,7 @@ def test_json_array_is_read_from_stdin(relay: Service, shell: Shell) -> None:
 def test_rejected_event_exits_1_and_others_are_accepted(shell: Shell) -> None:
     done = shell.run("send", "--batch", "-", stdin=event(b"1") + b'\n{"payload": 2}\n' + event(b"3"))
     assert done.returncode == 1
-    error, repeat_warning = done.stderr.splitlines()
+    error, repeat_warning = done.stderr.decode().splitlines()
     assert (numbers(error)[0], "type_missing" in error, "event_id" in repeat_warning) == (2, True, True)
     assert ["error" in each for each in json.loads(done.stdout)["data"]] == [False, True, False]
 
@@ -101,8 +101,9 @@ def test_error_midway_reports_progress(offline: Shell) -> None:
         offline.environment["RELAY_URL"] = api.url
         done = offline.run("send", "--batch", "-", stdin=event_lines(1_001))
     assert done.returncode == 1
-    assert sorted(numbers(only_line(done.stderr))) == [1_000, 1_000, 1_001]
-    assert "overloaded" in only_line(done.stderr)
+    progress, repeat_warning = done.stderr.decode().splitlines()
+    assert (sorted(numbers(progress)), "event_id" in repeat_warning) == ([1_000, 1_000, 1_001], True)
+    assert "overloaded" in progress
 
 
 def test_terminal_shows_accepted_count(offline: Shell, tmp_path: Path) -> None:
