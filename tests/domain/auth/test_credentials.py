@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from datetime import UTC, datetime
 from itertools import chain, combinations
 from uuid import UUID
@@ -308,3 +309,35 @@ def test_key_works_until_it_expires(source_name: str | None) -> None:
     assert credentials.authenticate(PresentedCredentials(hash_secret("digest")), 100.0) == AuthFailure(
         AuthFailureReason.INVALID
     )
+
+
+def test_rejected_request_is_attributed_by_token_then_certificate_then_name() -> None:
+    bearer = source(Proof.BEARER, name="bearer")
+    certified = Source(A, "certified", frozenset({Proof.MTLS}), SUBJECT, (), False)
+    signing = Source(A, "signing", frozenset({Proof.HMAC}), None, (), False)
+    known = credential_set(bearer, certified, signing)
+
+    assert known.claimed_producer([SUBJECT], hash_secret("old"), "signing") == bearer
+    assert known.claimed_producer([SUBJECT], hash_secret("unknown"), "signing") == certified
+    assert known.claimed_producer([], None, "signing") == signing
+    assert known.claimed_producer([], None, None) is None
+
+
+def test_rejected_request_is_attributed_to_its_keys_source() -> None:
+    billing = source(Proof.BEARER, Proof.MTLS, keyed=True)
+    known = credential_set(billing, bound=Key(A, "bound", frozenset({Scope.INGEST}), source="billing"))
+    assert known.claimed_producer([], hash_secret("bound"), None) == billing
+
+
+def test_rejected_request_is_not_attributed_to_a_namesake_or_a_customer() -> None:
+    namesakes = credential_set(source(Proof.HMAC), source(Proof.HMAC, tenant=B))
+    of_customer = credential_set(source(Proof.HMAC, tenant="acct_customer"))
+    assert namesakes.claimed_producer([], None, "billing") is None
+    assert of_customer.claimed_producer([], None, "billing") is None
+
+
+def test_source_is_watched_for_silence_only_while_it_expects_events() -> None:
+    plain = source(Proof.BEARER)
+    watched = credential_set(replace(plain, expects_events=True))
+    unwatched = watched.with_changes(8, CredentialChanges(sources={UUID(int=0): plain}))
+    assert [each.expecting.get((A, "billing")) for each in (watched, unwatched)] == [UUID(int=0), None]

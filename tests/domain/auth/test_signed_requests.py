@@ -128,3 +128,14 @@ def test_derived_key_cannot_collide_with_senders_key() -> None:
     ]
     assert len(set(names)) == 4
     assert all(" " in name for name in names)
+
+
+@pytest.mark.parametrize("change", [{"body": b"[]"}, {"path": "/v1/events/batch"}, {"key": b"k2"}, {"tenant": b""}])
+def test_v2_signature_covers_the_body_path_key_and_tenant(change: dict[str, object]) -> None:
+    v2 = hmac.new(SECRET.encode(), f"{AT}\n/v1/events\nk1\nada\n{{}}".encode(), hashlib.sha256).hexdigest()
+    request = {"body": b"{}", "path": "/v1/events", "key": b"k1", "tenant": b"ada"}
+    signed = parse(f"v1={mac(b'{}')},v2={v2}")
+
+    assert signed.covers(signer(), **request)
+    assert not signed.covers(signer(), **request | change)
+    assert not parse(f"v1={mac(b'{}')}").covers(signer(), **request)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, next_retry_delay
+from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, next_retry_delay
 from relay.domain.delivery.pull import expired_attempt, nacked_attempt
 from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, vendor_retry_on, with_vendor_policy
 from relay.domain.endpoints.config import RetryOn
@@ -100,3 +100,8 @@ def test_a_sources_test_is_leased_once():
     leased = replace(LAST, generation_attempt=1, is_from_vendor=True, is_source_test=True, is_in_batch=True)
     assert expired_attempt(leased, INSTALLATION).dead_reason == "exhausted"
     assert nacked_attempt(leased, INSTALLATION, 0.5).dead_reason == "exhausted"
+
+
+def test_short_delays_fill_the_window_only_up_to_the_highest_number_of_attempts():
+    policy = event_policy(with_vendor_policy(DEFAULT, {"base_seconds": 1, "max_seconds": 1}), [VENDOR_MARK])
+    assert policy.max_attempts == MAX_OWN_ATTEMPTS

@@ -64,7 +64,7 @@ def test_union_that_is_too_complex_to_read_is_removed():
     assert filtered(union, replace(HIDDEN, drops_unreadable=True)) == {"type": "object"}
 
 
-PAYLOAD = {"properties": {"type": {"const": "risk.scored"}, "score": {}, "account": {"$ref": "#/$defs/Account"}}}
+PAYLOAD = {"properties": {"type": {"const": "risk.scored"}, "v": {"const": 1}, "account": {"$ref": "#/$defs/Account"}}}
 ACCOUNT = {"properties": {"id": {}}}
 REFERENCE = {"$ref": "#/$defs/Risk"}
 

@@ -1,5 +1,8 @@
 """Fields of large bodies and forms."""
 
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from relay.domain.events.type_from import TypeField
@@ -46,3 +49,16 @@ def test_a_form_of_control_characters_is_not_expanded_for_a_script():
 
     assert readable_payload(body, FORM, [FORM_HEADER])[1] == FORM
     assert readable_payload(body[:3], FORM, [FORM_HEADER]) == (rb'{"a":"\u0001"}', "application/json")
+
+
+def test_field_counts_as_absent_if_the_stack_is_too_small_for_the_body():
+    members = b"".join(b'"%d":"%b",' % (number, b"x" * 100) for number in range(1_000))
+    request = VendorRequest("POST", "", [], b'{%b"deep":%b%b,"id":7}' % (members, b"[" * 10_000, b"]" * 10_000))
+    assert request.field("id") == "7"
+
+    usual_size = threading.stack_size(256 * 1024)
+    try:
+        with ThreadPoolExecutor(1) as small_stack:
+            assert small_stack.submit(request.field, "id").result() == ""
+    finally:
+        threading.stack_size(usual_size)
