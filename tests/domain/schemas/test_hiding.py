@@ -108,3 +108,14 @@ def test_payload_that_is_too_complex_to_read_is_emptied():
     for _ in range(70):
         nested = {"allOf": [nested]}
     assert filtered({"items": nested}, replace(HIDDEN, drops_unreadable=True)) == {"items": {}}
+
+
+def test_condition_that_refers_to_a_hidden_type_is_removed_with_its_branches():
+    schema = {
+        "type": "object",
+        "if": {"$ref": "#/$defs/IsRisk"},
+        "then": {"properties": {"score": {"type": "number"}}},
+        "$defs": {"IsRisk": {"properties": {"type": {"const": "risk.scored"}}}},
+    }
+
+    assert msgspec.json.decode(filter_schema(msgspec.json.encode(schema), HIDDEN)) == {"type": "object"}
