@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, get_args
 from urllib.parse import unquote
 
 import pytest
@@ -11,6 +11,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.stakes import Operation
 from tests.gateway.api.harness import JSON, Harness, new_id
 from tests.gateway.api.openapi_document import operations
 from tests.support.asgi import Reply, call
@@ -77,6 +78,8 @@ BY_ID: dict[str, tuple[str, object]] = {
     "revoke_key": ("key", None),
 }
 """Operations on one resource, each with the kind of resource and the request body."""
+
+BY_ID_IN_BODY = {"preview_stakes"}
 
 LISTS = {
     "list_audit",
@@ -228,6 +231,7 @@ async def create_tenants(harness: Harness) -> TwoTenants:
 def test_every_route_has_a_case() -> None:
     assert set(operations()) == {
         *BY_ID,
+        *BY_ID_IN_BODY,
         *LISTS,
         *COUNTS,
         *BULK,
@@ -250,6 +254,18 @@ async def test_other_tenants_id_looks_like_unknown_id(harness: Harness) -> None:
         assert foreign.status == 404, (name, foreign)
         assert foreign.body == unknown.body, name
     assert await tenants.state() == before
+
+
+async def test_stakes_of_other_tenants_id_look_like_unknown_id(harness: Harness) -> None:
+    tenants = await create_tenants(harness)
+    for name in sorted(BY_ID.keys() & get_args(Operation)):
+        kind, body = BY_ID[name]
+        target = "type" if kind == "schema" else kind
+        planned = {"operation": name, "id": tenants.resource_ids[target], "body": body or {}}
+        own = await tenants.call("preview_stakes", planned, tenant=tenants.ours)
+        foreign = await tenants.call("preview_stakes", planned, tenant=tenants.theirs)
+        unknown = await tenants.call("preview_stakes", planned | {"id": UNKNOWN_IDS[target]}, tenant=tenants.theirs)
+        assert (own.status, foreign.status, foreign.body) == (200, 404, unknown.body), name
 
 
 async def test_lists_exclude_other_tenants(harness: Harness) -> None:

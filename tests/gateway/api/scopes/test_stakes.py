@@ -53,3 +53,13 @@ async def test_another_organizations_resources_are_not_found(site):
     rival.ids["event-types"] = "only.theirs"
     await rival.admin("PUT /v1/event-types/{type}")
     assert await ask_about_all(site, "admin", rival) == dict.fromkeys(OPERATIONS, 404)
+
+
+async def test_hidden_type_looks_like_an_unknown_one_to_a_customer(site):
+    site.tokens["customer"] = (await site.admin("POST /v1/keys", name="own", scopes=["admin"], tenant="ada"))["secret"]
+    await site.admin("PUT /v1/event-types/staff.only", feature_flags=["staff"])
+    hidden, unknown = [
+        await site.send("customer", "POST /v1/stakes", operation="remove_event_type", id=name)
+        for name in ("staff.only", "no.such")
+    ]
+    assert (hidden.status, hidden.body) == (404, unknown.body)
