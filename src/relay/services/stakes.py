@@ -77,6 +77,7 @@ class StakeShown(ResponseModel):
     is_exact: bool = Field(description="False if Relay stopped counting, so that there may be more.")
     is_warning: bool = Field(description="Whether it loses, exposes or breaks something.")
     is_loss: bool = Field(description="Whether the counted events, requests or payloads are lost.")
+    version: str = Field(description="For `destroyed`, pass it to the deletion as `kept_version`.", examples=[""])
 
     @classmethod
     def of(cls, stake: Stake) -> StakeShown:
@@ -87,6 +88,7 @@ class StakeShown(ResponseModel):
             is_exact=stake.count.is_exact,
             is_warning=stake.is_warning,
             is_loss=stake.is_loss,
+            version=stake.version,
         )
 
 

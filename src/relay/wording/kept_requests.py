@@ -14,6 +14,9 @@ _RESULTS = {
     "rejected": "still rejected",
 }
 
+NONE_KEPT = "none"
+"""The `kept_version` of a confirmation that showed no kept requests."""
+
 
 def describe_retried(retried: Mapping[str, Any]) -> str:
     total = sum(retried[name] for name in _RESULTS)

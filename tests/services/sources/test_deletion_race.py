@@ -31,7 +31,7 @@ async def test_a_request_that_commits_during_the_deletion_stops_it(harness, path
         lock = "select pg_advisory_xact_lock(hashtext('rejections'), hashtext($1::uuid::text))"
         await gateway.execute(lock, ids.parse(ids.SOURCE, source["id"]))
         await gateway.execute("update rejections set received_at = now()")
-        deletion = asyncio.create_task(harness.send("DELETE", f"/v1/{path.format(**source)}?max_kept=0"))
+        deletion = asyncio.create_task(harness.send("DELETE", f"/v1/{path.format(**source)}?kept_version=none"))
         await eventually(is_waiting, DEADLINE, "the deletion to wait")
 
     assert (await deletion).status == 412

@@ -13,6 +13,7 @@ from relay.api_client import ApiClient
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
 from relay.command_errors import WRONG_USAGE, CommandFailed
+from relay.wording.kept_requests import NONE_KEPT
 
 if TYPE_CHECKING:
     from relay.api_responses import StakeShown, StakesShown
@@ -45,15 +46,15 @@ def confirm_edit(stakes: Sequence[StakeShown], question: str) -> None:
         confirm_stakes(stakes, question)
 
 
-def confirm_deletion(relay: ApiClient, operation: str, target: str, question: str, *, yes: bool) -> int | None:
-    """Ask unless --yes was given. Return the number of kept requests that the question showed, or None without one."""
+def confirm_deletion(relay: ApiClient, operation: str, target: str, question: str, *, yes: bool) -> str | None:
+    """Ask unless --yes was given. Return the version of the kept requests that the question showed, if it asked."""
     if yes:
         return None
     stakes = fetch_stakes(relay, operation, target)["stakes"]
     confirm_stakes(stakes, question)
-    return sum(stake["count"] for stake in stakes if stake["code"] == "destroyed")
+    return next((stake["version"] for stake in stakes if stake["code"] == "destroyed"), NONE_KEPT)
 
 
-def up_to(path: str, max_kept: int | None) -> str:
+def up_to(path: str, kept_version: str | None) -> str:
     """Limit the deletion at `path` to the kept requests that its question showed."""
-    return path if max_kept is None else f"{path}?max_kept={max_kept}"
+    return path if kept_version is None else f"{path}?kept_version={kept_version}"

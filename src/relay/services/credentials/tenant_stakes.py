@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from uuid import UUID
 
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.transformations.script import Script
@@ -81,8 +82,10 @@ async def deletion_stakes(ctx: Context, customer: str) -> list[Stake]:
         backlogs += await read_backlogs(ctx, customer, endpoint_ids)
         undecided += await count_undecided(ctx, customer, endpoint_ids)
         before = endpoints[-1].id
-    kept, before = 0, NEWEST
+    vendors: list[UUID] = []
+    before = NEWEST
     while sources := await ctx.sources.sources(customer, before=before, limit=MAX_LIMIT):
-        kept += sum([await ctx.deps.rejections.count(source) for source in sources if source.vendor])
+        vendors += (source.id for source in sources if source.vendor)
         before = sources[-1].id
-    return at_stake(DeleteCustomer(backlogs, Count(kept), undecided))
+    kept = await ctx.deps.rejections.read_kept(customer, vendors)
+    return at_stake(DeleteCustomer(backlogs, Count(kept.total), undecided, kept.version))

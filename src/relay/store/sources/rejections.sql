@@ -63,6 +63,13 @@ select count(*) from rejections r
 where r.source_id = $source_id and r.tenant = $tenant
   and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($tenant, $days));
 
+-- name: list_rejection_ids
+-- parameters: tenant, source_id, days double precision
+-- index: rejections_of_source or rejections_of_tenant
+select r.id from rejections r
+where r.source_id = $source_id and r.tenant = $tenant
+  and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($tenant, $days));
+
 -- name: count_unretried
 -- parameters: tenant, source id
 -- index: sources_pkey or sources_page, secrets_pkey

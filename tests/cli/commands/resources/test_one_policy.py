@@ -161,11 +161,11 @@ class Backlog:
         assert self.state() == self.before
 
 
-async def _age_requests(dsn, tenant):
+async def _age_requests(dsn, tenant, days=2):
     connection = await asyncpg.connect(dsn)
     try:
         await connection.execute(
-            "update rejections set received_at = now() - interval '2 days' where tenant = $1", tenant
+            "update rejections set received_at = now() - make_interval(days => $2) where tenant = $1", tenant, days
         )
     finally:
         await connection.close()
@@ -312,14 +312,18 @@ def test_a_prune_keeps_notice_recipients(acme, tmp_path):
 
 
 @pytest.mark.parametrize("name", ["delete_source", "discard", "delete_customer"])
-def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_dsn, name):
+@pytest.mark.parametrize("has_expiry", [False, True])
+def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_dsn, name, has_expiry):
     backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=True)
     with _browser(backlog) as browser:
         path, page = _open_question(backlog, browser)
+        if has_expiry:
+            asyncio.run(_age_requests(shared_dsn, backlog.tenant, days=60))
         backlog.reject_request(1)
         asked_again = browser.post(path, data=_form(page, path))
-        assert backlog.request("DELETE", f"/v1/{backlog.fill(backlog.action.api[1])}?max_kept=1").status_code == 412
-        assert backlog.state() == backlog.before | {"total": 2}
+        stale = f"/v1/{backlog.fill(backlog.action.api[1])}?kept_version={_form(page, path)['kept']}"
+        assert backlog.request("DELETE", stale).status_code == 412
+        assert backlog.state() == backlog.before | {"total": 1 if has_expiry else 2}
         browser.post(path, data=_form(asked_again, path)).raise_for_status()
     assert backlog.state() == backlog.before | AFTERWARD[name]
 

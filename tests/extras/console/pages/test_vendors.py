@@ -1,5 +1,6 @@
 """Test the forms of vendor sources, and who can see their pages."""
 
+import re
 import json
 from uuid import uuid4
 
@@ -204,7 +205,8 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
     assert {"retried", "kept"} <= set(retried.values("data-fact"))
     assert " 738," in retried.texts('data-fact="not-kept"')[0]
     assert len(await harness.relay.sql("select from receipts")) == 1
-    assert (await browser.post(f"{path}/rejections/discard", {"kept": "1"})).status == 303
+    shown = re.findall(r'name="kept" value="(\w+)"', retried.markup)[0]
+    assert (await browser.post(f"{path}/rejections/discard", {"kept": shown})).status == 303
     assert "kept" not in (await browser.get(path)).values("data-fact")
 
 
