@@ -21,7 +21,9 @@ from relay.services.fields import Text, Timestamp, request_config
 from relay.services.parsing import parse_body, parse_id, parse_tenant_id
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
-from relay.services.sources.stakes import SourceAction, get_source_stakes
+from relay.services.sources import stakes as sources
+from relay.services.sources.models import SourceChange, SourceNew
+from relay.services.sources.vendor_models import SourceRotation
 from relay.web import timestamps
 from relay.web.auth.caller import require_scope
 from relay.wording.stakes import Stake
@@ -34,6 +36,8 @@ Operation = Literal[
     "remove_endpoint",
     "rotate_secret",
     "dismiss_skipped_events",
+    "create_source",
+    "change_source",
     "remove_source",
     "rotate_source",
     "discard_rejections",
@@ -50,11 +54,6 @@ _ON_ENDPOINTS: dict[str, EndpointAction] = {
     "disable_endpoint": "disable",
     "resume_endpoint": "resume",
     "remove_endpoint": "delete",
-}
-_ON_SOURCES: dict[str, SourceAction] = {
-    "remove_source": "delete",
-    "rotate_source": "rotate",
-    "discard_rejections": "discard",
 }
 
 
@@ -122,8 +121,8 @@ async def _read(  # noqa: C901 - one case for each operation
         case "dismiss_skipped_events":
             wanted = parse_body(EventsToDismiss, body)
             stakes = await get_dismissal_stakes(client, parse_id(ids.ENDPOINT, target), wanted)
-        case "remove_source" | "rotate_source" | "discard_rejections":
-            stakes = await get_source_stakes(client, parse_id(ids.SOURCE, target), _ON_SOURCES[operation])
+        case "create_source" | "change_source" | "remove_source" | "rotate_source" | "discard_rejections":
+            stakes = await _read_on_source(client, operation, target, body)
         case "change_tenant":
             stakes = await tenants.get_change_stakes(client, parse_tenant_id(target), parse_body(TenantChange, body))
         case "remove_tenant":
@@ -140,3 +139,15 @@ async def _read(  # noqa: C901 - one case for each operation
         case _:
             assert_never(operation)
     return stakes
+
+
+async def _read_on_source(client: Client, operation: Operation, target: str, body: dict[str, Any]) -> list[Stake]:
+    if operation == "create_source":
+        return await sources.get_creation_stakes(client, parse_body(SourceNew, body))
+    source_id = parse_id(ids.SOURCE, target)
+    if operation == "change_source":
+        return await sources.get_change_stakes(client, source_id, parse_body(SourceChange, body))
+    if operation == "rotate_source":
+        of_secret = await sources.get_new_secret_stakes(client, source_id, parse_body(SourceRotation, body))
+        return of_secret + await sources.get_source_stakes(client, source_id, "rotate")
+    return await sources.get_source_stakes(client, source_id, "delete" if operation == "remove_source" else "discard")

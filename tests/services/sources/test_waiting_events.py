@@ -44,5 +44,5 @@ async def test_dead_letters_count_until_they_are_discarded(harness, source):
 
 async def test_count_says_when_it_reached_its_bound(harness, source):
     for bound, expected in ((2, (2, 0, False)), (8, (3, 0, True))):
-        (row,) = await harness.database.fetch("count_events_to_sign", source["tenant"], "code", bound)
+        (row,) = await harness.database.fetch("count_events_to_sign", source["tenant"], "code", bound, None)
         assert tuple(row) == expected

@@ -57,9 +57,17 @@ returning s.id;
 -- parameters: tenant, name
 -- index: sources_removed
 -- Return the ten most recently deleted sources of this name, with any secret that they still have.
-select s.id, (select c.ciphertext from secrets c where c.id = s.secret_id)
+select s.id, s.is_continued, (select c.ciphertext from secrets c where c.id = s.secret_id)
 from sources s where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is not null
 order by s.removed_at desc limit 10;
+
+-- name: read_secret_owner
+-- parameters: tenant, id
+-- index: sources_pkey or sources_page
+-- Return whether a source awaits its first secret, and whether a restricted customer set it. See mark_secret_owner.
+select s.secret_id is null as is_unset,
+       s.url_token is not null and s.customer_owns_from is not null and is_restricted_customer(s.tenant) as is_customers
+from sources s where s.tenant = $1 and s.id = $2;
 
 -- name: token_keys
 -- parameters: source ids uuid[]
@@ -91,9 +99,10 @@ order by s.removed_at desc limit 1;
 update endpoints e set revision = e.revision + 1 where e.tenant = $1 and e.removed_at is null and e.source = $2;
 
 -- name: count_events_to_sign
--- parameters: tenant, name, max_deliveries
+-- parameters: tenant, name, max_deliveries, endpoint_ids uuid[]
 -- index: endpoints_page or endpoints_name, deliveries_pending, deliveries_leased, deliveries_dead_endpoint, receipts_pkey, journal_pkey
 -- Count the events among the first undelivered deliveries of the endpoints that sign as this source's vendor.
+-- If `endpoint_ids` is not null, count at those endpoints instead.
 with waiting as materialized (
     select e.id as endpoint_id, w.* from endpoints e
     cross join lateral (
@@ -107,7 +116,8 @@ with waiting as materialized (
          where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
          order by d.endpoint_id, d.dead_at, d.id limit $max_deliveries)
     ) w
-    where e.tenant = $tenant and e.removed_at is null and e.source = $name and e.sign_as_vendor
+    where e.tenant = $tenant and e.removed_at is null and e.source = $name
+      and coalesce(e.id = any ($endpoint_ids::uuid[]), e.sign_as_vendor)
     limit $max_deliveries
 )
 select count(distinct w.receipt_id) as events, count(distinct w.receipt_id) filter (where w.is_dead) as dead,

@@ -346,7 +346,7 @@ def test_a_terminal_does_not_ask_about_an_edit_that_loses_nothing(acme, shared_d
 
 def test_every_use_case_command_and_route_has_a_row():
     assert sorted(STAKES) == sorted(all_ways())
-    assert set(",".join(STAKES.values()).split(",")) == {*get_args(Operation), "apply", "named", "reported", "-"}
+    assert set(",".join(STAKES.values()).split(",")) == {*get_args(Operation), "apply", "named", "-"}
 
 
 @pytest.mark.parametrize("name", [name for name, action in ACTIONS.items() if not action.body])
