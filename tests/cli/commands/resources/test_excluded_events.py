@@ -8,7 +8,7 @@ from tests.cli.conftest import run_on_terminal
 @pytest.mark.parametrize(
     ("name", "typed", "flags", "is_canceled"),
     [
-        ("asked-cancel", b"\ncancel\n", (), True),
+        ("asked-cancel", b"\ndrop\n", (), True),
         ("asked-send", b"send\n", (), False),
         ("flagged", None, ("--cancel-excluded",), True),
         ("scripted", None, (), False),
@@ -28,3 +28,11 @@ def test_excluded_events_are_canceled_only_by_choice(shell, name, typed, flags, 
     assert [each["canceled"] for each in deliveries if each["consumer"] == name] == [is_canceled]
     prompt = run_on_terminal(shell, "endpoints", "delete", name, typed=b"y\n").partition("[y/N]")[0]
     assert ("1" in prompt.split()) is not is_canceled
+
+
+def test_a_terminal_can_decline_the_whole_change(shell):
+    shell.run_json("endpoints", "create", "http://127.0.0.1:1/", "--name", "declined", "--event-type", "declined.*")
+    shell.run_json("endpoints", "pause", "declined")
+    shell.run_json("send", "declined.dropped")
+    run_on_terminal(shell, "endpoints", "update", "declined", "--event-type", "declined.kept", typed=b"cancel\nabort\n")
+    assert shell.run_json("endpoints", "show", "declined")["event_types"] == ["declined.*"]

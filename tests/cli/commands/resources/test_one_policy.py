@@ -16,6 +16,7 @@ from tests.cli.commands.resources.organization import acme, operator
 from tests.cli.conftest import run_on_terminal
 from tests.extras.console.harness import Page
 from tests.support.asgi import Reply
+from tests.support.vendor_requests import signed_request
 from tests.support.ways import SOURCE, STAKES, all_ways
 
 __all__ = ["acme", "operator"]
@@ -226,17 +227,22 @@ def apply_in_script(backlog, directory):
     _in_script(backlog, "apply", _write(directory, backlog.action.file))
 
 
-def _form(response, path):
-    """Return the fields of the page's form that posts to `path`."""
-    (form,) = re.findall(rf'<form[^>]* action="{re.escape(path)}(?:\?[^"]*)?".*?</form>', response.text, re.DOTALL)
+def _form(response, path, having=""):
+    """Return the fields of the page's form that posts to `path`, and has any field `having`."""
+    forms = re.findall(rf'<form[^>]* action="{re.escape(path)}(?:\?[^"]*)?".*?</form>', response.text, re.DOTALL)
+    (form,) = (each for each in forms if f'name="{having}' in each)
     page = Page(Reply(response.status_code, {}, form.encode(), ()))
     return page.form(page.values("name")[0]) | dict.fromkeys(re.findall(r'name="(confirmed)"', form), "yes")
 
 
+def _sign_in(backlog, browser):
+    path = "/console/sign-in"
+    browser.post(path, data=_form(browser.get(path), path) | {"key": backlog.key})
+
+
 def _open_question(backlog, browser):
     """Sign in, and return the path of the action and the page that asks about it."""
-    sign_in = "/console/sign-in"
-    browser.post(sign_in, data=_form(browser.get(sign_in), sign_in) | {"key": backlog.key})
+    _sign_in(backlog, browser)
     path, fields = backlog.fill(backlog.action.console[0]), backlog.action.console[1]
     if "/tenants/" not in path:
         browser.params = {"tenant": backlog.tenant}
@@ -300,7 +306,8 @@ def test_a_prune_refuses(acme, shared_dsn, tmp_path, name):
     backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=False)
     acme.call("POST", backlog.fill(f"{ENDPOINT}/pause"), acme.id)  # A prune would wait for an active endpoint.
     before = backlog.state()
-    acme.run(f"apply {_write(tmp_path, backlog.action.pruned)} --prune --yes", code=1)
+    _, error = acme.run(f"apply {_write(tmp_path, backlog.action.pruned)} --prune --yes", code=1)
+    assert {"delete": "3 waiting events", "delete_source": "1 rejected request"}[name] in error
     assert backlog.state() == before
 
 
@@ -326,6 +333,78 @@ def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_ds
         assert backlog.state() == backlog.before | {"total": 1 if has_expiry else 2}
         browser.post(path, data=_form(asked_again, path)).raise_for_status()
     assert backlog.state() == backlog.before | AFTERWARD[name]
+
+
+def test_a_bulk_preview_adds_up_equal_losses(acme, shared_dsn):
+    for _ in range(2):
+        backlog = Backlog(acme, shared_dsn, ACTIONS["replace"], in_customer=True)
+    assert "2 undelivered events" in backlog.losses[0]
+    assert "4 undelivered events" in acme.run(f"{backlog.action.bulk} --dry-run")[1]
+
+
+def _leave_event(backlog, secret):
+    """Give the source a paused handler with one waiting event."""
+    handler = backlog.request("PATCH", backlog.fill(f"/v1/{VENDOR}"), json={"forward_to": "http://127.0.0.1:9/code"})
+    path = f"endpoints/{handler.raise_for_status().json()['endpoint']['id']}"
+    backlog.acme.call("POST", f"{path}/pause", backlog.tenant)
+    request = signed_request("github", backlog.source["ingest_url"], secret=secret)
+    backlog.acme.http.post(request.url, headers=request.headers, content=request.body).raise_for_status()
+
+
+def _sources(backlog):
+    return {each["name"]: each for each in backlog.acme.call("GET", "sources", backlog.tenant)["data"]}
+
+
+def _replaced_source(acme, dsn):
+    backlog = Backlog(acme, dsn, ACTIONS["delete_source"], in_customer=False)
+    _leave_event(backlog, "right")
+    acme.call("DELETE", backlog.fill(VENDOR), acme.id)
+    return backlog
+
+
+def _losses(backlog, operation, target="", **body):
+    stakes = backlog.acme.call("POST", "stakes", backlog.tenant, operation=operation, id=target, body=body)["stakes"]
+    return {stake["text"]: stake["count"] for stake in stakes if stake["is_loss"]}
+
+
+@pytest.mark.parametrize("way", ["terminal", "apply", "script"])
+def test_recreating_a_source_with_another_secret_shows_the_loss(acme, shared_dsn, tmp_path, way):
+    backlog = _replaced_source(acme, shared_dsn)
+    assert not _losses(backlog, "create_source", name="code", provider="github", secret="right")
+    ((loss, count),) = _losses(backlog, "create_source", name="code", provider="github", secret="other").items()
+    assert count == 1
+    (tmp_path / "secret").write_text("other")
+    args = f"sources create code --provider github --secret-file {tmp_path}/secret".split()
+    if way == "apply":
+        args = ["apply", _write(tmp_path, {"sources": {"code": {"provider": "github", "secret": "other"}}})]
+    if way == "script":
+        assert loss in acme.shell.run(*args).stderr.decode()
+    else:
+        assert loss in run_on_terminal(acme.shell, *args, typed=b"n\n", columns=1000)
+        assert "code" not in _sources(backlog)
+        run_on_terminal(acme.shell, *args, typed=b"y\n")
+    assert "code" in _sources(backlog)
+
+
+@pytest.mark.parametrize("way", ["update", "rotate-secret", "setup", "secret"])
+def test_a_recreated_sources_first_secret_asks_first(acme, shared_dsn, tmp_path, way):
+    backlog = _replaced_source(acme, shared_dsn)
+    source = acme.call("POST", "sources", acme.id, name="code", provider="github")
+    (loss,) = _losses(backlog, "change_source", source["id"], secret="other")
+    (tmp_path / "secret").write_text("other")
+    with _browser(backlog) as browser:
+        _sign_in(backlog, browser)
+        path = f"{SETTINGS}/sources/{source['id']}/{way}"
+        page = browser.get(path.removesuffix("/secret"))
+        for typed, has_secret in ((b"n\n", False), (b"y\n", True)):
+            if way in ("setup", "secret"):
+                page = browser.post(path, data=_form(page, path, having="secret") | {"secret": "other"})
+                shown = html.unescape(page.text)
+            else:
+                args = ("sources", way, "code", "--secret-file", str(tmp_path / "secret"))
+                shown = run_on_terminal(acme.shell, *args, typed=typed, columns=1000)
+            assert loss in shown
+            assert _sources(backlog)["code"]["has_secret"] is has_secret
 
 
 def test_the_svix_api_reports_the_events_that_a_new_script_fails(acme, shared_dsn):

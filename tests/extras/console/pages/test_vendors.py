@@ -1,7 +1,7 @@
 """Test the forms of vendor sources, and who can see their pages."""
 
-import re
 import json
+import re
 from uuid import uuid4
 
 import pytest
