@@ -21,9 +21,11 @@ from relay.services.fields import Text, Timestamp, request_config
 from relay.services.parsing import parse_body, parse_id, parse_tenant_id
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
-from relay.services.sources import stakes as sources
+from relay.services.sources import sender_stakes
 from relay.services.sources.models import SourceChange, SourceNew
+from relay.services.sources.stakes import get_source_stakes
 from relay.services.sources.vendor_models import SourceRotation
+from relay.services.stake_models import StakeShown
 from relay.web import timestamps
 from relay.web.auth.caller import require_scope
 from relay.wording.stakes import Stake
@@ -65,30 +67,6 @@ class PlannedOperation(RequestModel):
     operation: Operation = Field(description="The request's `operationId`.")
     id: Text = Field("", description="The ID or event type in its path. For `create_erasure`, its `tenant`, if any.")
     body: dict[str, Any] = Field({}, max_length=100, description="Its body, if it has one.")
-
-
-class StakeShown(ResponseModel):
-    """One effect of an operation."""
-
-    code: str = Field(description="The kind of effect. Expect new values.", examples=["failed"])
-    text: str = Field(examples=["3 waiting events will never be sent."])
-    count: int = Field(description="The number of events, requests or other things affected, or 0.", examples=[3])
-    is_exact: bool = Field(description="False if Relay stopped counting, so that there may be more.")
-    is_warning: bool = Field(description="Whether it loses, exposes or breaks something.")
-    is_loss: bool = Field(description="Whether the counted events, requests or payloads are lost.")
-    version: str = Field(description="For `destroyed`, pass it to the deletion as `kept_version`.", examples=[""])
-
-    @classmethod
-    def of(cls, stake: Stake) -> StakeShown:
-        return cls(
-            code=stake.code,
-            text=stake.text,
-            count=stake.count.number,
-            is_exact=stake.count.is_exact,
-            is_warning=stake.is_warning,
-            is_loss=stake.is_loss,
-            version=stake.version,
-        )
 
 
 class StakesShown(ResponseModel):
@@ -143,11 +121,11 @@ async def _read(  # noqa: C901 - one case for each operation
 
 async def _read_on_source(client: Client, operation: Operation, target: str, body: dict[str, Any]) -> list[Stake]:
     if operation == "create_source":
-        return await sources.get_creation_stakes(client, parse_body(SourceNew, body))
+        return await sender_stakes.get_creation_stakes(client, parse_body(SourceNew, body))
     source_id = parse_id(ids.SOURCE, target)
     if operation == "change_source":
-        return await sources.get_change_stakes(client, source_id, parse_body(SourceChange, body))
+        return await sender_stakes.get_change_stakes(client, source_id, parse_body(SourceChange, body))
     if operation == "rotate_source":
-        of_secret = await sources.get_new_secret_stakes(client, source_id, parse_body(SourceRotation, body))
-        return of_secret + await sources.get_source_stakes(client, source_id, "rotate")
-    return await sources.get_source_stakes(client, source_id, "delete" if operation == "remove_source" else "discard")
+        of_secret = await sender_stakes.get_new_secret_stakes(client, source_id, parse_body(SourceRotation, body))
+        return of_secret + await get_source_stakes(client, source_id, "rotate")
+    return await get_source_stakes(client, source_id, "delete" if operation == "remove_source" else "discard")
