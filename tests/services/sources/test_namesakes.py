@@ -116,3 +116,51 @@ async def test_restricted_key_keeps_the_copy_of_its_own_secret(harness, organiza
     endpoint = await harness.create(source="billing", signature="github", secret=SECRET)
     await rotate(harness, vendor, secret="next")
     assert SECRET in await link(harness, endpoint)
+
+
+async def predicted_loss(harness, operation, target="", **body):
+    reply = await harness.send("POST", "/v1/stakes", {"operation": operation, "id": target, "body": body})
+    return sum(stake["count"] for stake in reply.json()["stakes"] if stake["is_loss"])
+
+
+async def actual_loss(harness):
+    return len(await harness.sql("select from deliveries d where not may_receive(d.endpoint_id, d.receipt_id)"))
+
+
+@pytest.mark.parametrize(("fields", "lost"), [({"secret": SECRET}, 0), ({"secret": "other"}, 1), ({}, 0)])
+async def test_stakes_count_what_a_recreated_source_loses(harness, fields, lost):
+    await authenticate(harness)
+    vendor = await create_source(harness, **VENDOR)
+    await post(harness, vendor, github_secret=SECRET)
+    await harness.send("DELETE", f"{SOURCES}/{vendor['id']}")
+    assert await predicted_loss(harness, "create_source", name="billing", provider="github", **fields) == lost
+    await create_source(harness, provider="github", **fields)
+    assert await actual_loss(harness) == lost
+
+
+async def test_stakes_count_the_events_of_an_application_that_a_vendor_replaces(harness):
+    await authenticate(harness)
+    application = await create_source(harness, auth=["bearer"])
+    await harness.create(source="billing")
+    await publish(harness, application)
+    await harness.send("DELETE", f"{SOURCES}/{application['id']}")
+    assert await predicted_loss(harness, "create_source", name="billing", provider="github") == 1
+    await create_source(harness, provider="github")
+    assert await actual_loss(harness) == 1
+
+
+@pytest.mark.parametrize(("operation", "change"), [("change_source", patch), ("rotate_source", rotate)])
+async def test_stakes_count_what_a_takeover_loses(harness, organization, operation, change):
+    await restrict(harness, organization.id)
+    organization.act_in("ada")
+    vendor = await create_source(harness, **VENDOR)
+    await post(harness, vendor, github_secret=SECRET)
+    assert await predicted_loss(harness, operation, vendor["id"], secret="ours") == 0
+    as_organization = list(harness.default_headers)
+    await use_own_key(harness, organization)
+    await patch(harness, vendor, secret="own")
+    assert await predicted_loss(harness, operation, vendor["id"], secret="also-own") == 0
+    harness.default_headers[:] = as_organization
+    assert await predicted_loss(harness, operation, vendor["id"], secret="ours") == 1
+    await change(harness, vendor, secret="ours")
+    assert await actual_loss(harness) == 1

@@ -386,7 +386,7 @@ def test_recreating_a_source_with_another_secret_shows_the_loss(acme, shared_dsn
     assert "code" in _sources(backlog)
 
 
-@pytest.mark.parametrize("way", ["update", "rotate-secret", "setup", "secret"])
+@pytest.mark.parametrize("way", ["update", "rotate-secret", "setup"])
 def test_a_recreated_sources_first_secret_asks_first(acme, shared_dsn, tmp_path, way):
     backlog = _replaced_source(acme, shared_dsn)
     source = acme.call("POST", "sources", acme.id, name="code", provider="github")
@@ -394,10 +394,10 @@ def test_a_recreated_sources_first_secret_asks_first(acme, shared_dsn, tmp_path,
     (tmp_path / "secret").write_text("other")
     with _browser(backlog) as browser:
         _sign_in(backlog, browser)
-        path = f"{SETTINGS}/sources/{source['id']}/{way}"
-        page = browser.get(path.removesuffix("/secret"))
+        path = f"{SETTINGS}/sources/{source['id']}/setup"
+        page = browser.get(path)
         for typed, has_secret in ((b"n\n", False), (b"y\n", True)):
-            if way in ("setup", "secret"):
+            if way == "setup":
                 page = browser.post(path, data=_form(page, path, having="secret") | {"secret": "other"})
                 shown = html.unescape(page.text)
             else:
@@ -405,6 +405,28 @@ def test_a_recreated_sources_first_secret_asks_first(acme, shared_dsn, tmp_path,
                 shown = run_on_terminal(acme.shell, *args, typed=typed, columns=1000)
             assert loss in shown
             assert _sources(backlog)["code"]["has_secret"] is has_secret
+
+
+@pytest.mark.parametrize("choice", [{}, {"revoke": "on"}])
+def test_the_console_asks_before_taking_over_a_customers_secret(acme, shared_dsn, choice):
+    acme.call("PATCH", f"tenants/{acme.id}", acme.id, restrict_customer_keys=True)
+    backlog = Backlog(acme, shared_dsn, ACTIONS["delete_source"], in_customer=True)
+    own_key = acme.shell_in(backlog.tenant).environment["RELAY_API_KEY"]
+    _leave_event(backlog, "right")
+    headers = {"authorization": f"Bearer {own_key}"}
+    acme.http.patch(backlog.fill(f"/v1/{VENDOR}"), json={"secret": "own"}, headers=headers).raise_for_status()
+    (loss,) = _losses(backlog, "change_source", backlog.source["id"], secret="ours")
+    with _browser(backlog) as browser:
+        _sign_in(backlog, browser)
+        browser.params = {"tenant": backlog.tenant}
+        path = backlog.fill(f"{SETTINGS}/{VENDOR}/secret")
+        fields = _form(browser.get(path.removesuffix("/secret")), path)
+        fields.pop("revoke", None)
+        asked = browser.post(path, data=fields | choice | {"secret": "ours"})
+        assert loss in html.unescape(asked.text)
+        assert _form(asked, path)["seen"] == fields["seen"]
+        browser.post(path, data=_form(asked, path) | {"secret": "ours"}).raise_for_status()
+        assert _form(browser.get(path.removesuffix("/secret")), path)["seen"] != fields["seen"]
 
 
 def test_the_svix_api_reports_the_events_that_a_new_script_fails(acme, shared_dsn):

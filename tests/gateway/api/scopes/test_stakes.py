@@ -19,7 +19,10 @@ async def ask_about_all(site, who, owner):
     outcomes = {}
     for name in sorted(OPERATIONS):
         target = targets[operations()[name]["path"].split("/")[2]]
-        reply = await site.send(who, "POST /v1/stakes", operation=name, id=target, body=BODIES.get(name, {}))
+        body = BODIES.get(name, {})
+        if name == "create_source":  # It has no ID, and names its tenant in the body.
+            body = {"name": "new", "provider": "token", "tenant": targets["tenants"]}
+        reply = await site.send(who, "POST /v1/stakes", operation=name, id=target, body=body)
         assert not any(secret in str(reply) for secret in owner.secrets), name
         outcomes[name] = outcome(reply)
     return outcomes
