@@ -122,7 +122,8 @@ async def test_organizations_secret_never_signs_the_customers_events(harness, or
     assert [each.expose() for each in (await destination(harness, handler)).vendor.secrets] == [OWN]
     harness.default_headers[:] = as_organization
     taken = (await harness.send(method, path + suffix, {"secret": SECRET})).json()
-    assert (len(taken["warnings"]), taken["previous_secret_expires_at"]) == (1, None)
+    loss, _remedy = taken["warnings"]
+    assert (loss.split()[0], taken["previous_secret_expires_at"]) == ("1", None)
     await post(harness, source, ("x-gitlab-token", SECRET))
     delivery = (await pending(harness, handler))[forged]
     assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status >= 400
