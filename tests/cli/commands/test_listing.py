@@ -213,9 +213,9 @@ def test_endpoint_list_shows_open_circuit_breaker(offline: Shell) -> None:
 
 def test_delivery_list_shows_a_manual_ack(relay: Service, shell: Shell) -> None:
     url = receiver_url(relay, "/ok")
-    shell.run_json("endpoints", "create", url, "--name", "audited", "--type", "audited.*", "--delay", "1h")
-    receipt = send_event(shell, "audited.first")
-    ack = {"consumer": "audited", "manual": True}
+    shell.run_json("endpoints", "create", url, "--name", "by-hand", "--type", "acked.*", "--delay", "1h")
+    receipt = send_event(shell, "acked.first")
+    ack = {"consumer": "by-hand", "manual": True}
     httpx.post(f"{relay.url}/v1/receipts/{receipt}/acks", json=ack, trust_env=False).raise_for_status()
 
-    assert re.search(r"delivered +manual", run_on_terminal(shell, "deliveries", "list", "--endpoint", "audited"))
+    assert re.search(r"delivered +manual", run_on_terminal(shell, "deliveries", "list", "--endpoint", "by-hand"))
