@@ -221,6 +221,7 @@ RESPONSES = {
     "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]}]},
     "POST /v1/endpoints": {**ENDPOINT, "secret": UNUSUAL_TEXT},
     f"PATCH /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/preview": PREVIEW,
     f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
     f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
     f"POST /v1/endpoints/{ENDPOINT_ID}/disable": ENDPOINT,
