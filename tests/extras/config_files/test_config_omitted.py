@@ -84,6 +84,15 @@ async def test_deleted_settings_are_reset_except_default_channels_and_limits(har
     assert await apply(harness, {"settings": shorter}) == []
 
 
+async def test_a_reset_does_not_start_erasing_an_older_organizations_payloads(harness):
+    path = await enter_organization(harness)
+    await harness.send("PATCH", path, {"svix_payload_retention": False})
+
+    assert (await send(harness, {"settings": {}}))["omitted"] == []
+    assert await apply(harness, {"settings": {}}, reset_omitted=True) == []
+    assert await apply(harness, {"settings": {"svix_payload_retention": True}}) == ["change settings"]
+
+
 async def test_a_deleted_setting_that_the_key_cannot_change_is_only_reported(harness):
     await send(harness, {"settings": {"strict_schemas": True, "notify_after_seconds": 600}})
     key = (await harness.send("POST", "/v1/keys", {"name": "ci", "scopes": ["admin"]})).json()
