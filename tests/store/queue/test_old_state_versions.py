@@ -27,13 +27,15 @@ def operations(world, claimed):
         return partial(world.record, attempt(claimed, *arguments, **options))
 
     fetch, ids = world.database.fetch, [claimed.id]
+    ack = {"tenants": [TENANT], "receipts": [claimed.receipt_id], "deliveries": ids}
+    ack |= {name: [None] for name in ("consumers", "endpoints", "versions")}
     return {
         "success": record(),
         "failure": record(DeliveryTransition.RETRY, feedback=FAILED),
         "429": record(DeliveryTransition.RETRY, feedback=throttled_for(60)),
         "410": record(DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED, feedback=GONE),
         "signing failure": partial(world.queue.track_signing_failures, [(claimed.id, claimed.lease_token)]),
-        "ack": partial(fetch, "ack_deliveries", [TENANT], [claimed.receipt_id], ids, [None]),
+        "ack": partial(fetch, "ack_deliveries", **ack, vias=["manual"], actors=["key:test"], quorum=False),
         "claim": world.claim,
         "release": partial(world.queue.release, [(claimed.id, claimed.lease_token)]),
         "capacity wait": partial(fetch, "mark_capacity_waits", [claimed.endpoint_id]),
