@@ -83,7 +83,9 @@ async def test_revoking_a_key_ends_only_the_sessions_that_it_created(harness, or
     key = (await harness.send("POST", "/v1/keys", {"name": "embed", "scopes": ["portal"]})).json()
     harness.default_headers[:] = [bearer(key["secret"])]
     used, unused, unrecorded = [await open_session(harness) for _ in range(3)]
-    await harness.sql("update portal_tokens set key_id = null where sha256 = sha256($1)", unrecorded["token"].encode())
+    await harness.sql(
+        "update portal_tokens set api_key_id = null where sha256 = sha256($1)", unrecorded["token"].encode()
+    )
     tokens = [await redeem(harness, used), unused["token"], unrecorded["token"], other["token"]]
     assert [await status_with(harness, each) for each in tokens] == [200] * 4
 

@@ -2,4 +2,4 @@
 
 select lock_alone(array['portal_tokens'::regclass]);
 
-alter table portal_tokens add column key_id uuid;
+alter table portal_tokens add column api_key_id uuid;
