@@ -91,7 +91,7 @@ def run_on_terminal(shell: Shell, *args: str, columns: int = 200, typed: bytes =
     with os.fdopen(master, "rb", buffering=0) as terminal, ThreadPoolExecutor(1) as pool:
         output = pool.submit(_read_until_hangup, terminal)
         try:
-            run_in_process(args, environment, slave, slave, slave)
+            run_in_process(args, environment, slave, slave, slave, end_input=lambda: os.write(master, b"\x04"))
         finally:
             os.close(slave)
         return re.sub(r"\x1b\[[0-9;]*[mAK]", "", output.result().decode())

@@ -13,8 +13,11 @@ from unittest.mock import patch
 from relay.cli.main import main
 
 
-def run_in_process(args, environment, stdin, stdout, stderr):
-    """Run a command on these three file descriptors and return its exit code."""
+def run_in_process(args, environment, stdin, stdout, stderr, end_input=None):
+    """Run a command on these three file descriptors and return its exit code.
+
+    If the test times out, `end_input` must release a command that waits for input. Nothing else can stop its thread.
+    """
     encoding = environment.get("PYTHONIOENCODING", "utf-8")
     with ExitStack() as stack:
         stack.enter_context(patch.dict(os.environ, environment, clear=True))
@@ -23,7 +26,12 @@ def run_in_process(args, environment, stdin, stdout, stderr):
             stream = stack.enter_context(os.fdopen(os.dup(descriptor), mode, encoding=encoding))
             stack.enter_context(patch.object(sys, name, stream))
         # Some commands start an event loop, and this thread may already be running one.
-        return stack.enter_context(ThreadPoolExecutor(1)).submit(main, args).result()
+        command = stack.enter_context(ThreadPoolExecutor(1)).submit(main, args)
+        try:
+            return command.result()
+        finally:
+            if end_input and not command.done():
+                end_input()
 
 
 @contextmanager
