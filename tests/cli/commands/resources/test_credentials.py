@@ -62,6 +62,13 @@ def test_key_is_created_shown_once_and_revoked(secured_relay: tuple[Service, str
     assert shop.run("send", "invoice.paid", stdin=b"{}").returncode == 1
 
 
+def test_key_list_shows_the_endpoint_of_a_consume_key(admin: Shell) -> None:
+    admin.run_json("endpoints", "create", "--pull", "--name", "ledger", "--event-type", "never.sent")
+    made = admin.run_json("keys", "create", "bookkeeper", "--scope", "consume", "--endpoint", "ledger")
+    (row,) = [line for line in run_on_terminal(admin, "keys", "list").splitlines() if made["id"] in line]
+    assert made["endpoint"] in row.split()
+
+
 def test_revoking_a_key_names_the_keys_that_it_created(secured_relay: tuple[Service, str], admin: Shell) -> None:
     leaver = admin.run_json("keys", "create", "leaver", "--scope", "admin")
     theirs = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=leaver["secret"])
