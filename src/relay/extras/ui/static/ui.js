@@ -136,6 +136,10 @@
     area.closest("details").open = area.matches("[aria-invalid]")
       || lines().some((line) => line !== "*" && !boxes.some((box) => box.value === line));
     area.addEventListener("input", check);
+    // Enter would save the form in the middle of a choice, and an empty choice means all events.
+    options.addEventListener("keydown", (event) => {
+      if (event.key === "Enter") event.preventDefault();
+    });
     options.addEventListener("input", ({ target }) => {
       if (target.type === "search") {
         const query = target.value.toLowerCase();
