@@ -130,7 +130,8 @@ async def test_resend_across_customers_warns_as_for_one(harness: ConsoleHarness,
     assert (page.values("data-counted"), page.values("data-on-hold")) == (["7"], ["ledger:paused"])
     assert page.values("data-left-alone") == ["endpoint_removed:3"]
     assert (await get_page(browser, customers="all", consumer="mailer")).values("data-on-hold") == []
-    assert (await browser.post(REDRIVE, form(page))).values("data-left-alone") == ["endpoint_removed:3"]
+    started = await browser.post(REDRIVE, form(page))
+    assert (started.status, started.location) == (303, "/console/recoveries?said=bulk_started.resending-7")
 
 
 async def test_cutoff_across_customers_covers_letters_dated_ahead(harness: ConsoleHarness) -> None:

@@ -149,7 +149,7 @@ async def test_console_starts_a_job_in_each_customer_with_a_match(site, rival, w
     confirmation = await in_organization(site, who, "GET /console/dead-letters/discard", customers="all")
     form = dict(re.findall(r'name="(customers|as_of)" value="([^"]*)"', confirmation.body.decode()))
     started = await in_organization(site, who, "POST /console/dead-letters/discard", {**form, "sure": "on"})
-    assert started.status == 200
+    assert started.status == 303
     jobs = await site.harness.sql("select tenant from dead_letter_jobs where is_discard")
     assert [job["tenant"] for job in jobs] == [site.organization.customers["ada"]]
 
