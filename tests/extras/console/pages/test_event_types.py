@@ -49,7 +49,7 @@ async def test_example_that_violates_its_schema_gets_a_notice(harness):
         (CATALOG, {"example": "1"}, "event_type_put"),
         ("/console/settings/schemas", {"version": "v1", "schema": '{"type": "string"}'}, "example_mismatch"),
         (CATALOG, {"example": "2"}, "example_mismatch"),
-        ("/console/settings/schemas", {"version": "v2", "schema": "{}"}, "schema_put"),
+        ("/console/settings/schemas", {"version": "v2", "schema": "{}", "impact_seen": "yes"}, "schema_put"),
     ):
         assert notice in (await browser.post(path, {"type": "a", **fields})).reply.headers["location"]
 

@@ -115,7 +115,7 @@ async def test_an_organizations_schemas_are_tried_on_its_customers_events(harnes
     receipt, customer = (await harness.relay.post_event("invoice.paid"))["receipt_id"], organization.customers["ada"]
     await browser.sign_in(organization.secret)
     previewed, saved = await browser.post(f"{SCHEMAS}/preview", STRICTER), await browser.post(SCHEMAS, STRICTER)
-    assert (await browser.post(SCHEMAS, STRICTER | {"version": "v2", "schema": "{}"})).status == 303
+    assert (await browser.post(SCHEMAS, STRICTER | {"version": "v2", "schema": "{}", SEEN: "yes"})).status == 303
     lenient, link = f"{SCHEMAS}/invoice.paid/v2", f"/console/receipts/{receipt}?tenant={customer}"
 
     assert (await browser.get(link)).status == 200
@@ -148,3 +148,22 @@ async def test_preview_says_once_that_a_sample_is_uneven(harness, browser, path,
         await harness.relay.send("POST", "/v1/events/batch", [{"type": "invoice.sent", "payload": {}}] * 100)
     previewed = await browser.post(f"/console/{path}/preview", await filled(browser, path, "filter", TYPO))
     assert (previewed.values("data-finding"), previewed.text.count("rare types")) == (["removed"], expected)
+
+
+async def test_breaking_schema_that_was_saved_before_its_preview_gets_the_warning(harness):
+    admin = harness.browser()
+    await admin.get(SCHEMAS)
+    assert (await admin.post(SCHEMAS, STRICTER)).status == 303
+    saved = await admin.post(SCHEMAS, STRICTER | {"version": "v2", "schema": "{}"})
+    (warning,) = saved.texts("data-warning")
+    assert "total" in warning
+
+
+async def test_schema_of_a_reserved_type_is_refused(harness, browser):
+    organization = await create_organization(harness.relay, uids=())
+    await browser.sign_in(organization.secret)
+    assert (await browser.post(SCHEMAS, STRICTER | {"type": "relay.test"})).status == 422
+    organization.act_in()
+    applied = await harness.relay.send("POST", "/v1/config/apply", {"config": {"schemas": {"relay.test/v1": {}}}})
+    assert applied.status == 422
+    assert await harness.relay.pages("/v1/schemas") == []
