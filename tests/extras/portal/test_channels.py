@@ -1,10 +1,14 @@
 """A customer sees its events' channels, and edits its endpoint's."""
 
+import json
 import re
 from html import unescape
 
+import pytest
+
+from relay.extras.portal.app import create_portal
 from relay.wording.examples import OTHER_VERSION
-from tests.extras.portal.customer import BASE, customer
+from tests.extras.portal.customer import BASE, Customer, customer, new_session
 from tests.services.endpoints.defaults import set_defaults
 from tests.services.endpoints.versioned_events import NEW as NEW_CHANNEL
 from tests.services.endpoints.versioned_events import OLD, publish_both_versions
@@ -101,3 +105,58 @@ async def test_catalog_shows_the_endpoints_version_and_offers_the_others(harness
         assert len([link for link in page.values("href") if "invoice.paid?channel=" in link]) == 1 + (field is None)
         endpoint_page = await ada.open("GET", f"{BASE}/endpoints/{{id}}")
         assert (OTHER_VERSION in unescape(endpoint_page.text)) == (field is None)
+
+
+@pytest.fixture
+async def bob(harness, organization):
+    """A customer without events, whose server is on the old version. Only the new version has refunds."""
+    organization.act_in()
+    await harness.send("POST", "/v1/tenants", {"uid": "bob", "name": "Bob"})
+    paid = {OLD: {"description": "Has an amount."}, NEW_CHANNEL: {"description": "Has a total."}}
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"channels": paid})
+    await harness.send("PUT", "/v1/event-types/refund.created", {"channels": {NEW_CHANNEL: {"example": {"id": 1}}}})
+    await harness.send("PUT", "/v1/event-types/user.created", {"description": "Is in every version."})
+    await set_defaults(harness, organization.id, channels=[OLD])
+    token = (await new_session(organization, "bob"))["token"]
+    organization.act_in("bob")
+    endpoint = await harness.create(url="https://bob.example.com/", event_types=["*"])
+    return Customer(create_portal(harness.api.state.deps), token, {"endpoints": endpoint["id"]})
+
+
+async def test_customer_is_offered_only_its_versions_types(bob):
+    for path in (f"{BASE}/event-types", f"{BASE}/openapi.json", NEW, EDIT):
+        text = (await bob.open("GET", path)).text
+        assert "Has an amount." in text
+        assert "user.created" in text
+        assert "refund.created" not in text
+    for path in (f"{BASE}/event-types", f"{BASE}/openapi.json"):
+        assert "refund.created" in (await bob.open("GET", f"{path}?channel={NEW_CHANNEL}")).text
+    for query, is_marked in (("", True), (f"?channel={NEW_CHANNEL}", False)):
+        page = await bob.open("GET", f"{BASE}/event-types/refund.created{query}")
+        assert ("other-version" in page.values("id")) is is_marked
+
+
+@pytest.mark.parametrize(("channel", "stakes"), [(OLD, ["unreached"]), (NEW_CHANNEL, [])])
+async def test_subscribing_to_another_versions_type_asks_first(bob, channel, stakes):
+    form = (await bob.open("GET", EDIT)).form("channels") | {"event_types": "refund.created", "channels": channel}
+    assert (await bob.open("POST", EDIT, **form)).values("data-stake") == stakes
+
+
+async def test_chat_chooses_the_version_only_without_another_endpoint(harness, bob):
+    await harness.create(name="chat", url="slack://T1/B1", secret="token1", channels=[NEW_CHANNEL])
+    for version in (OLD, NEW_CHANNEL):
+        download = await bob.open("GET", f"{BASE}/openapi.json")
+        assert version in json.loads(download.text)["info"]["title"]
+        assert version in download.reply.headers["content-disposition"]
+        await harness.send("DELETE", f"/v1/endpoints/{bob.ids['endpoints']}")
+
+
+@pytest.mark.parametrize(
+    ("channels", "warnings"), [(NEW_CHANNEL, set()), ("2027-01-51", {"unknown-channels"}), ("", {"every-channel"})]
+)
+async def test_customer_without_events_is_warned_of_a_channel_that_is_no_version(bob, channels, warnings):
+    page = await submit(bob, EDIT, channels=channels)
+    assert {"unknown-channels", "every-channel"}.intersection(page.values("id")) == warnings
+    catalog = await bob.open("GET", f"{BASE}/event-types")
+    assert ("unknown-version" in catalog.values("id")) is bool(warnings)
+    assert "refund.created" in catalog.text

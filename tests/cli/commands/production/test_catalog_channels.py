@@ -48,7 +48,7 @@ def examples(shell, *options):
 def test_export_has_the_channels_version_or_else_the_entry(versioned):
     plain = {"invoice.paid": ["plain"], "invoice.sent": ["email"], "invoice.voided": []}
     assert examples(versioned) == examples(versioned, "--channel", "eu") == plain
-    assert examples(versioned, "--channel", OLD) == plain | {"invoice.paid": ["amount"]}
+    assert examples(versioned, "--channel", OLD) == {"invoice.paid": ["amount"], "invoice.sent": ["email"]}
     assert examples(versioned, "--channel", NEW) == plain | {"invoice.paid": ["total"], "invoice.voided": ["reason"]}
 
 

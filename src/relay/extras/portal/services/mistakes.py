@@ -6,8 +6,10 @@ from collections.abc import Collection
 from typing import Any
 from uuid import UUID
 
+from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.routing import subscribes
 from relay.domain.preview import TRIED_FIELDS
+from relay.services.catalog_versions import other_versions_types
 from relay.services.context import Context, query
 from relay.services.endpoints.duplicates import duplicate_warnings
 from relay.services.endpoints.models import EndpointChange, EndpointNew
@@ -36,9 +38,21 @@ async def find_mistakes(
     current = None if endpoint_id is None else await load_endpoint(ctx, endpoint_id)
     prepared = await prepare_endpoint(ctx, current, body, TenantSnapshot(ctx), warns=False)
     stakes = [Stake("repeated_url", _REPEATED_URL)] if await duplicate_warnings(ctx, current, prepared.config) else []
-    if warnings := await _warn_of_unreached(ctx, endpoint_id, body, catalog, is_narrowed=is_narrowed):
+    warnings = await _warn_of_unreached(ctx, endpoint_id, body, catalog, is_narrowed=is_narrowed)
+    if body.model_fields_set & {"event_types", "channels"}:
+        warnings += await _warn_of_other_versions(ctx, prepared.config)
+    if warnings:
         stakes.append(Stake("unreached", " ".join(warnings)))
     return stakes
+
+
+async def _warn_of_other_versions(ctx: Context, config: EndpointConfig) -> list[str]:
+    """Warn if the endpoint names a type that its payload version does not have."""
+    missing = await other_versions_types(ctx.client, config.channels) & set(config.event_types)
+    if not missing:
+        return []
+    names = ", ".join(sorted(missing)[:5])
+    return [f"This endpoint's version does not have {names}. The event catalog shows which version does."]
 
 
 async def _warn_of_unreached(
