@@ -94,6 +94,20 @@ async def test_callers_export_only_their_own_attempts(harness, organization):
     assert not row.keys() & {"tenant", "tenant_uid", "reason"}
 
 
+async def test_export_of_one_endpoint_never_mixes_customers(harness, organization):
+    endpoints = {}
+    for uid in ("ada", "bob"):
+        organization.act_in(uid)
+        endpoints[uid] = (await harness.create(name="shop", description=f"{uid}'s shop"))["id"]
+        await deliver(harness)
+    organization.act_in(None)
+
+    assert (await harness.get(f"{EXPORT}?tenant=*&endpoint=shop")).json()["code"] == "bad_filter"
+    for query in ("tenant=ada&endpoint=shop", f"tenant=*&endpoint={endpoints['ada']}", "tenant=*&endpoint=ada's+shop"):
+        assert [row["endpoint_id"] for row in await exported(harness, query)] == [endpoints["ada"]]
+    assert (await harness.get(f"{EXPORT}?tenant=bob&endpoint=ada's+shop")).status == 404
+
+
 async def test_slow_clients_hold_a_slot_but_no_transaction(harness):
     await harness.create()
     await deliver(harness, failures=3)

@@ -1,5 +1,5 @@
 -- Lookups in a tenant and its customers, or in every tenant if `within` is null.
--- Idioms (docs/internals/sql.md): unmerged query, index match.
+-- Idioms (docs/internals/sql.md): unmerged query, index match, index order.
 
 -- name: locate_id
 -- parameters: within, id
@@ -27,6 +27,32 @@ select 'endpoint' as kind, e.id, e.tenant, e.name from (
 where e.removed_at is null
   and (select t.removed_at is null and ($within::text is null or $within in (t.id, t.parent))
        from tenants t where t.id = e.tenant)
+limit $limit;
+
+-- name: endpoint_candidates
+-- parameters: tenant, includes_customers, id, text, url_pattern, limit
+-- index: tenants_of_parent, endpoints_every_name
+-- Return the current and removed endpoints that have this ID or name, and then those that may have the text as a label.
+-- A null tenant stands for every tenant.
+with in_scope as (
+    select $tenant::text as id where $tenant is not null
+    union all
+    select t.id from tenants t
+    where $includes_customers::boolean and t.parent <> '' and t.parent = $tenant and t.removed_at is null
+    union all
+    select t.id from tenants t where $tenant is null and t.removed_at is null
+)
+select e.id, e.tenant, e.name, e.description, e.url, e.removed_at is not null as is_removed
+from in_scope t
+cross join lateral (
+    select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+    where e0.tenant = t.id
+    order by e0.name offset 0
+) e
+where e.id = $id::uuid
+   or $text::text in (e.name, e.description)
+   or e.url like $url_pattern::text
+order by e.id = $id desc, e.name = $text desc, is_removed, e.id desc
 limit $limit;
 
 -- name: tenant_labels
