@@ -71,7 +71,10 @@ def test_only_503_has_retry_after(code: ErrorCode) -> None:
 def test_detail_names_first_error_and_list_has_all() -> None:
     problem = invalid([FieldError("/a", "wrong"), FieldError("/b/0", "worse")]).problem
     assert [part in problem.detail for part in ("/a", "wrong", "1", "worse")] == [True, True, True, False]
-    assert problem.extra["errors"] == [{"pointer": "/a", "detail": "wrong"}, {"pointer": "/b/0", "detail": "worse"}]
+    assert problem.document()["errors"] == [
+        {"pointer": "/a", "detail": "wrong"},
+        {"pointer": "/b/0", "detail": "worse"},
+    ]
 
 
 def test_root_error_has_no_pointer_prefix() -> None:
@@ -79,7 +82,9 @@ def test_root_error_has_no_pointer_prefix() -> None:
 
 
 def test_error_list_is_capped() -> None:
-    errors = invalid(FieldError(pointer(n), "there is no such field") for n in range(10_000)).problem.extra["errors"]
+    errors = invalid(FieldError(pointer(n), "there is no such field") for n in range(10_000)).problem.document()[
+        "errors"
+    ]
     assert isinstance(errors, list)
     assert len(errors) == MAX_FIELD_ERRORS
 

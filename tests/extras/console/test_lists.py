@@ -6,6 +6,7 @@ import pytest
 from starlette.datastructures import QueryParams
 
 from relay.extras.console.lists import MAX_CURSORS, ListRequest, filter_errors, to_rfc3339
+from relay.services.parsing import bad_filter
 from relay.services.receipts.service import ReceiptQuery
 from relay.web.problems import ErrorCode, ProblemError, reject
 
@@ -62,8 +63,8 @@ def test_cursor_history_in_url_is_bounded() -> None:
 
 
 def test_filter_errors_are_mapped_to_fields() -> None:
-    rejection = reject(ErrorCode.BAD_FILTER, "type: no; not so: ever; since: when?")
-    assert filter_errors(rejection, FIELDS) == {"type": "no; not so: ever", "since": "when?"}
+    rejection = bad_filter("type", "no; since: when?")
+    assert filter_errors(rejection, FIELDS) == {"type": "no; since: when?"}
 
 
 def test_error_without_field_is_kept() -> None:

@@ -53,7 +53,7 @@ async def test_direct_change_is_audited(client):
 def test_parse_body_reports_json_pointers():
     with pytest.raises(ProblemError) as raised:
         parse_body(EndpointNew, {"url": URL, "retry": {"max_attempts": 0}})
-    assert [error["pointer"] for error in raised.value.problem.extra["errors"]] == ["/retry/max_attempts"]
+    assert [error.pointer for error in raised.value.problem.errors] == ["/retry/max_attempts"]
 
 
 async def test_publish_routes_an_event_once_per_key(harness, client):

@@ -36,7 +36,7 @@ def source_errors() -> Iterator[None]:
     except InvalidOption as error:
         message = str(error)
         sentence = f"{message[0].upper()}{message[1:]}."
-        raise invalid([FieldError(pointer(*error.field.split(".")), sentence)]) from None
+        raise invalid([FieldError(pointer(*error.field.split(".")), sentence, error.code)]) from None
     except NotOwnSecret:
         detail = "Your organization controls this source's secret. To change how it is used, also set your own secret."
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN)) from None

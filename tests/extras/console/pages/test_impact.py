@@ -90,7 +90,7 @@ async def test_unchecked_note_names_no_field_of_the_api(browser, path):
     await browser.get(SCHEMAS)
     for fields, start in (
         ({"filter": "{"}, "Filter: "),
-        ({"filter": '{"data": {"$gte": []}}'}, "Filter, at /data"),
+        ({"filter": '{"data": {"$gte": []}}'}, "Filter: At “data.$gte”"),
         ({"event_types": "x" * 300}, "Event types: "),
     ):
         (note,) = (await browser.post(f"/console/{path}/preview", fields)).texts('data-impact="unchecked"')
