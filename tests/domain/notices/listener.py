@@ -26,9 +26,9 @@ class Listener:
         self.memory, self.delay, self.held_at, self.options = Memory(), timedelta(minutes=delay), at(held), options
         self.items = []
 
-    def hear(self, minute, *subjects, may_end=True, **fields):
-        """Return the kinds of all notices that are due."""
-        kinds = []
+    def hear(self, minute, *subjects, is_in_transit=False, **fields):
+        """Return the kinds of all notices that are due. `is_in_transit` says that the earlier ones have not arrived."""
+        kinds, held = [], set(self.memory.reports) if is_in_transit else ()
         while True:
             observer = Observer(self.memory, self.delay, self.held_at, at(minute), **self.options)
             endpoints, sources, letters, installations, producers = (
@@ -41,7 +41,7 @@ class Listener:
                 )
             ]
             findings += [finding for each in installations for finding in check_installation(observer, each)]
-            items, self.memory = review(findings, self.memory, at(minute), may_end=may_end)
+            items, self.memory = review(findings, self.memory, at(minute), held=held)
             if not items:
                 return kinds
             self.items = items

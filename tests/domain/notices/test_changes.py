@@ -49,7 +49,7 @@ def test_each_change_of_an_endpoint_is_reported_once():
         assert [listener.hear(minute, disabled), listener.hear(minute + 1, disabled)] == [["endpoint_disabled"], []]
     assert remembered_subjects(listener.memory) == {ID}
     assert listener.hear(30, replace(HEALTHY, is_ok=False)) == []
-    assert listener.hear(31, HEALTHY, may_end=False) == []
+    assert listener.hear(31, HEALTHY, is_in_transit=True) == []
     assert [listener.hear(minute, HEALTHY) for minute in (32, 33)] == [["endpoint_recovered"], []]
     assert (listener.items[0].report.since, listener.items[0].report.over_since) == (at(0), at(31))
     assert remembered_subjects(listener.memory) == set()

@@ -69,6 +69,48 @@ async def test_recovery_does_not_overtake_an_undelivered_notice(harness, team):
     assert [await team.hear(), await team.hear()] == [["chat endpoint_failing"], ["chat endpoint_recovered"]]
 
 
+async def deliver_only_a_test(harness, team):
+    """Leave the notices that are due undelivered, as an outage of their recipient would, and deliver a later test."""
+    await team.check()
+    await harness.sql("update deliveries set due_at = now() + interval '1 day' where status = 'pending'")
+    await harness.sql("update email_recipients set is_test_due = true")
+    await team.check()
+    delivered = await harness.sql(
+        "update deliveries set status = 'delivered', acked_at = now() where status = 'pending'"
+        " and receipt_id = (select last_receipt_id from email_recipients) returning id"
+    )
+    assert len(delivered) == 1
+
+
+async def test_each_notice_of_a_problem_waits_for_the_one_before_it(harness, team):
+    await team.subscribe()
+    await harness.create(event_types=["invoice.*"])
+    await team.attempt(exhaust)
+    await pass_time(harness, timedelta(minutes=5))
+    await deliver_only_a_test(harness, team)
+    await team.attempt(succeed)
+    assert await team.hear() == ["chat endpoint_failing"]
+
+    await deliver_only_a_test(harness, team)
+    for _ in range(2):
+        await team.attempt(exhaust)
+    assert await team.hear(5) == ["chat endpoint_recovered"]
+    assert await team.hear() == ["chat endpoint_failing"]
+
+
+async def test_undelivered_notice_holds_up_no_other_problem(harness, team):
+    await team.subscribe()
+    await harness.create(name="ledger", event_types=["invoice.*"])
+    await harness.create(name="shop", event_types=["order.*"])
+    await team.attempt(exhaust, "order.paid")
+    assert await team.hear(5) == ["chat endpoint_failing"]
+    await team.attempt(exhaust)
+    await pass_time(harness, timedelta(minutes=5))
+    await deliver_only_a_test(harness, team)
+    await team.attempt(succeed, "order.paid")
+    assert await team.hear() == ["chat endpoint_failing", "chat endpoint_recovered"]
+
+
 async def test_paused_subscriber_hears_what_is_true_when_it_resumes(harness, team):
     path = f"/v1/endpoints/{(await team.subscribe())['id']}"
     await harness.send("POST", f"{path}/pause")
@@ -501,6 +543,23 @@ async def test_widespread_failure_gives_the_organization_two_notices(harness, te
     assert [await team.hear(9), await team.hear(1)] == [[], ["chat widespread_failure_ended"]]
     assert "3 events" in team.notice["text"]
     assert await team.hear(60) == []
+
+
+async def test_end_of_a_widespread_failure_does_not_overtake_its_start(harness, team):
+    organization = await create_organization(harness)
+    await team.subscribe()
+    for uid in UIDS:
+        organization.act_in(uid)
+        await harness.create()
+        await team.attempt(exhaust)
+    await team.check()
+    await pass_time(harness, timedelta(minutes=3))
+    await deliver_only_a_test(harness, team)
+    for uid in UIDS:
+        organization.act_in(uid)
+        await team.attempt(succeed)
+    assert await team.hear(20) == ["chat widespread_failure"]
+    assert await team.hear() == ["chat widespread_failure_ended"]
 
 
 async def test_requested_test_is_sent_once(harness, team):

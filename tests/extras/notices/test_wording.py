@@ -70,8 +70,8 @@ def test_notices_at_the_end_of_an_outage_have_one_command(minutes, fields):
     listener, commands = Listener(), {}
     listener.hear(2, failing(0))
     endpoint = replace(HEALTHY, dead_letters=letters(10), **fields)
-    for may_end in (False, True):
-        (kind,) = listener.hear(minutes, endpoint, may_end=may_end)
+    for is_in_transit in (True, False):
+        (kind,) = listener.hear(minutes, endpoint, is_in_transit=is_in_transit)
         notice = write_list(TEAM, listener.items, {endpoint.id: Affected(0, 1)})
         (commands[kind],) = (line for line in notice.text.splitlines() if line.startswith("  relay "))
     assert commands[Kind.DEAD_LETTERS] == commands[Kind.ENDPOINT_RECOVERED]
@@ -81,7 +81,7 @@ def test_dead_letters_of_a_paused_endpoint_need_a_resume():
     listener = Listener()
     listener.hear(2, failing(0))
     endpoint = replace(HEALTHY, dead_letters=letters(10), blocked_since=START)
-    assert listener.hear(30, endpoint, may_end=False) == [Kind.DEAD_LETTERS]
+    assert listener.hear(30, endpoint, is_in_transit=True) == [Kind.DEAD_LETTERS]
     (item,) = listener.items
     paused = item._replace(finding=replace(item.finding, subject=replace(endpoint, is_active=False)))
     assert "  relay endpoints resume" in write_list(TEAM, [paused], {endpoint.id: Affected(0, 1)}).text
