@@ -43,6 +43,7 @@ from relay.store.endpoints.config import EndpointStore
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
 from relay.store.maintenance.service_settings import save_service_settings
+from relay.store.notices.setup import NoticeSetup
 from relay.transports.registry import transport_for_url
 from tests.admin.doctor.running import own_ports, run_doctor
 from tests.cli.scripted_api import scripted
@@ -686,6 +687,16 @@ async def test_explicit_egress_policy_reports_each_blocked_endpoint(
     await check_endpoints(database, {"one": f"http://{LOOPBACK}:9/"})
     (found,) = await diagnose_receivers(database, read(settings), None, relay_is_running)
     assert (found.check, found.level) == ("endpoint one", Level.FAULT)
+
+
+async def test_only_recipient_that_is_refused_is_reported(database: Database) -> None:
+    async with database.connection() as connection:
+        await connection.execute("update tenants set notification_emails = '{ops@example.com}'")
+        await NoticeSetup(database).request_test("acct_default")
+        await connection.execute("update email_recipients set last_error = '550 No such user'")
+    (found,) = [each for each in await local_doctor(database) if each.check == "notices"]
+    assert found.level is Level.WARNING
+    assert "`relay notices test" in found.text
 
 
 async def test_disabled_endpoints_and_open_breakers_are_reported(database: Database) -> None:

@@ -27,10 +27,19 @@ on conflict (tenant, address) do update
 set is_test_due = true, last_error = null, due_at = case when r.last_error is null then r.due_at else now() end
 returning r.address;
 
--- name: can_any_be_notified
+-- name: is_any_recipient_working
 -- parameters: tenants text[], can_send_emails
--- index: tenants_pkey
-select exists (select from tenants t where t.id = any ($tenants::text[]) and can_be_notified(t, $can_send_emails));
+-- index: tenants_pkey, endpoints_notified, email_recipients_pkey, endpoint_state_pkey
+-- Return null if the tenants have no active recipient, and false if the latest attempt to each one failed.
+select bool_or(r.last_error is null and unhealthy_since(s) is null)
+from unnest($tenants::text[]) as wanted (id)
+cross join lateral (select t0 as whole from tenants t0 where t0.id = wanted.id offset 0) t
+cross join notice_recipients(t.whole) n
+left join lateral (
+    select r0.last_error from email_recipients r0 where r0.tenant = wanted.id and r0.address = n.address offset 0
+) r on true
+left join lateral state_of(n.endpoint_id) s on true
+where n.is_active and ($can_send_emails or n.endpoint_id is not null);
 
 -- name: read_notice_settings
 -- parameters:

@@ -1,7 +1,9 @@
 """Tests for the page that turns on notices."""
 
+from relay.wording.problems import NOBODY_REACHED
 from tests.gateway.api.harness import URL
-from tests.support.failing import succeed
+from tests.support.failing import fail, succeed
+from tests.support.notices import create_notifier
 from tests.support.organizations import create_organization
 
 PAGE = "/console/settings/notices"
@@ -24,6 +26,21 @@ async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harne
     assert (await admin.get(PAGE)).values("data-recipient") == added.values("data-recipient")
     await admin.post(f"{PAGE}/remove", asked.form("target") | {"confirmed": "yes"})
     assert (await admin.get(PAGE)).values("data-recipient") == []
+
+
+async def test_overview_says_when_every_recipient_fails(harness, admin):
+    await admin.post(PAGE, {"target": URL})
+    await admin.post(PAGE, {"target": "ops@example.com"})
+    await harness.relay.sql("update email_recipients set last_error = '550 No such user' where address like '%@%'")
+    assert HINT not in (await admin.get(OVERVIEW)).markup
+
+    await create_notifier(harness.relay).step()
+    await fail(harness.relay)
+    assert NOBODY_REACHED in (await admin.get(OVERVIEW)).markup
+    assert (await harness.relay.get("/v1/notices")).json()["warnings"] == [NOBODY_REACHED]
+
+    await succeed(harness.relay)
+    assert HINT not in (await admin.get(OVERVIEW)).markup
 
 
 async def test_page_shows_the_recipients_response(harness, admin):
