@@ -159,9 +159,12 @@ CATALOG_PYTHON_PACKAGES = ("datamodel-code-generator==0.119.0", "openapi-spec-va
 # The packages of docs/tutorials/build-a-typescript-application.md, and the drivers that the outbox guide names.
 APPLICATION_NPM_PACKAGES = (
     "@electric-sql/pglite@0.6.4",
+    "@prisma/orm-postgres@8.1.0",
     "@types/node@26.6.13",
     "@types/pg@8.23.1",
     "drizzle-orm@0.45.4",
+    "knex@3.3.0",
+    "kysely@0.29.10",
     "openapi-typescript@7.13.0",
     "pg@8.23.1",
     "postgres@4.4.0",

@@ -91,7 +91,7 @@ def test_both_clients_take_the_same_events_and_write_the_same_rows(project, db, 
 def test_each_driver_commits_and_rolls_back(project, db, dsn):
     db.execute('create schema "my outbox"; set search_path = "my outbox"')
     outbox.create_table(db)
-    queries = dict(re.findall(r"^\| (\S+) \| `(tx\..*)` \|$", (ROOT / GUIDE).read_text(), re.MULTILINE))
+    queries = dict(re.findall(r"^\| ([^|]+) \| `(tx\..*)` \|$", (ROOT / GUIDE).read_text(), re.MULTILINE))
     run(project, node(), "drivers.mjs", DATABASE_URL=dsn, QUERIES=json.dumps(queries))
 
 

@@ -1,7 +1,11 @@
 // Each driver commits one event and rolls one back, in the schema `my outbox`. QUERIES has the guide's expressions.
 import assert from "node:assert/strict";
+import { defineContract, postgres15, postgresDriver } from "@prisma/orm-postgres/contract-builder";
+import prisma, { param } from "@prisma/orm-postgres/runtime";
 import { sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
+import knex from "knex";
+import { CompiledQuery, Kysely, ParseJSONResultsPlugin, PostgresDialect } from "kysely";
 import pg from "pg";
 import postgres from "postgres";
 import { Outbox, readOutbox } from "relay-webhooks-client";
@@ -9,6 +13,10 @@ import { Outbox, readOutbox } from "relay-webhooks-client";
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const { host, port, user, password, database } = new pg.Client(process.env.DATABASE_URL);
 const postgresJs = postgres({ host, port, user, password, database, transform: postgres.camel });
+const kysely = new Kysely({ dialect: new PostgresDialect({ pool }), plugins: [new ParseJSONResultsPlugin()] });
+const knexClient = knex({ client: "pg", connection: { host, port, user, password, database } });
+const contract = defineContract({ requiredCapabilities: [...postgres15, ...postgresDriver] });
+const prismaClient = prisma({ contract, pg: pool });
 const queries = { pg: "tx.query(text, values)", ...JSON.parse(process.env.QUERIES) };
 const transactions = {
   async pg(work) {
@@ -26,6 +34,9 @@ const transactions = {
   },
   "postgres.js": (work) => postgresJs.begin(work),
   Drizzle: (work) => drizzle(pool).transaction(work),
+  Kysely: (work) => kysely.transaction().execute(work),
+  Knex: (work) => knexClient.transaction(work),
+  "Prisma 8": (work) => prismaClient.transaction(work),
 };
 
 const location = { databaseSchema: "my outbox" };
@@ -36,7 +47,9 @@ const timestamp = "2026-01-31T12:00:00.123456Z";
 const rollback = new Error("roll back");
 
 for (const [name, transaction] of Object.entries(transactions)) {
-  const queryOf = new Function("sql", "tx", `return (text, values) => ${queries[name]}`).bind(null, sql);
+  const imports = { sql, CompiledQuery, param };
+  const fromGuide = new Function(...Object.keys(imports), "tx", `return (text, values) => ${queries[name]}`);
+  const queryOf = (tx) => fromGuide(...Object.values(imports), tx);
   let key;
   await transaction(async (tx) => {
     const query = queryOf(tx);
@@ -56,7 +69,14 @@ for (const [name, transaction] of Object.entries(transactions)) {
   });
   await assert.rejects(failing, (error) => error === rollback || assert.fail(error));
   assert.deepEqual(await readOutbox((text, values) => pool.query(text, values), location), [committed], name);
+
+  // Without `return`, a lazy library never runs the statement.
+  const forgetful = transaction(async (tx) => {
+    await outbox.enqueue(async (text, values) => void queryOf(tx)(text, values), "d", {});
+  });
+  await assert.rejects(forgetful, /must return/, name);
   await pool.query('truncate "my outbox".relay_outbox');
 }
+await assert.rejects(outbox.enqueue(async () => [], "a", {}), TypeError);
 await assert.rejects(readOutbox(async () => {}), TypeError);
-await Promise.all([pool.end(), postgresJs.end()]);
+await Promise.all([pool.end(), postgresJs.end(), knexClient.destroy()]);
