@@ -18,6 +18,7 @@ from relay.gateway import ingest
 from relay.gateway.api.json_route import JsonRoute
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import document as documentation
+from relay.gateway.api.openapi.packaged import read_document
 from relay.gateway.api.parameters import body_parameter, query_names
 from relay.web.problems import ERRORS, ErrorCode
 from scripts.docs import api_examples
@@ -30,6 +31,11 @@ async def document(harness: Harness) -> Any:
     reply = await harness.get("/openapi.json")
     assert reply.status == 200
     return reply.json()
+
+
+def test_packaged_document_is_up_to_date():
+    is_current = json.dumps(read_document("1.2.3")) == json.dumps(DOCUMENT)  # A diff of the two would take minutes.
+    assert is_current, "Run `make reference`."
 
 
 async def test_document_is_openapi_3_1_with_current_version(harness: Harness) -> None:
