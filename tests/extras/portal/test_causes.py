@@ -516,7 +516,7 @@ async def test_endpoint_page_gives_the_particulars_of_its_last_error(scene):
     page = scene.open(f"/endpoints/{scene.endpoint}")
     assert (page.values("data-cause"), "advice" in page.values("id")) == (["apps_script"], False)
     assert not [link for link in page.values("href") if link.endswith("/recover")]
-    assert "success_statuses" in scene.api.call("GET", f"/v1/receipts/{scene.receipt}")["diagnosis"]["text"]
+    assert "success statuses" in scene.api.call("GET", f"/v1/receipts/{scene.receipt}")["diagnosis"]["text"]
 
 
 async def test_mcp_withholds_the_receivers_words_from_a_diagnosis(scene):

@@ -62,6 +62,17 @@ async def resolve_endpoint(ctx: Context, text: str, tenant: str | None, *, field
     return EndpointMatch(labeled) if labeled else None
 
 
+@query(portal=True)
+async def find_named(ctx: Context, names: Sequence[str], tenant: str | None) -> list[EndpointCandidate]:
+    """Return an endpoint for each of these names that one has, within a list's `tenant` parameter."""
+    scope, lookup = await ctx.resolve_tenants(tenant), ctx.deps.store(HistoryReader).lookup
+    endpoints = []
+    for name in names:
+        found = await lookup.endpoint_candidates(scope, name, None, _MAX_CANDIDATES)
+        endpoints += _prefer_current([endpoint for endpoint in found if endpoint.name == name])[:1]
+    return endpoints
+
+
 def _prefer_current(matches: list[EndpointCandidate]) -> list[EndpointCandidate]:
     """Keep the current endpoints and the removed ones that they replaced. If none is current, keep all."""
     current = {(endpoint.tenant, endpoint.name) for endpoint in matches if not endpoint.is_removed}

@@ -353,7 +353,8 @@ async def test_endpoint_is_listed_once_by_severity(harness, browser, state, brea
     await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")
     assert re.findall(r'class="state (\w+)"', "".join(rows(page))) == tones
-    assert page.text.count("Billing") == len(tones)
+    commands = "".join(page.texts('class="commands"'))
+    assert page.text.count("Billing") - commands.count("Billing") == len(tones)
     assert f"/console/endpoints/{endpoint}" in page.values("href")
 
 

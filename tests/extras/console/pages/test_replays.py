@@ -16,7 +16,7 @@ async def test_filter_is_tried_and_then_saved(harness, browser):
     await browser.save(path, {"filter": pattern, "save": "yes"})
 
     assert [page.status for page in invalid] == [422, 422, 422]
-    assert "/filter/data/$gte" in invalid[2].text
+    assert "data.$gte" in invalid[2].text
     assert (tried.values("data-examined"), tried.values("data-matched"), unsaved["filter"]) == (["3"], ["2"], None)
     assert (await harness.relay.get(f"/v1/endpoints/{endpoint['id']}")).json()["filter"] == {"data": {"$gte": 1}}
 
