@@ -2,6 +2,9 @@
 (() => {
   const TIMEOUT_MS = 120000;
   const NO_RESPONSE = "Relay did not respond, so this may not have been saved. Check your connection and try again.";
+  const SIGN_IN = "/console/sign-in";
+
+  const parse = (text) => new DOMParser().parseFromString(text, "text/html");
 
   const revealMessage = () => {
     const message = returnedForms.focusMessage();
@@ -10,16 +13,60 @@
     message?.scrollIntoView({ block: message.matches("[data-question]") ? "center" : "nearest" });
   };
 
-  // Shows the text of an error page above the form's buttons.
-  const fail = (form, pressed, text) => {
-    const message = Object.assign(document.createElement("p"), { id: "failure", className: "error", textContent: text, tabIndex: -1 });
+  // Shows an error above the form's buttons, and returns its element.
+  const addError = (form, pressed, ...content) => {
+    const message = Object.assign(document.createElement("p"), { id: "failure", className: "error", tabIndex: -1 });
     message.setAttribute("role", "alert");
+    message.append(...content);
     document.getElementById("failure")?.remove();
     const buttons = pressed?.closest(".actions, p") ?? pressed;
     if (buttons && form.contains(buttons) && !buttons.closest(".page-header, .code-header")) buttons.before(message);
     else form.prepend(message);
+    return message;
+  };
+  const fail = (form, pressed, ...content) => {
+    const message = addError(form, pressed, ...content);
     message.focus({ preventScroll: true });
     message.scrollIntoView({ block: "center" });
+  };
+
+  // ---- The end of a session ----
+
+  // The entries may be secret, so they stay in their fields and are never stored. The user signs in beside them.
+  const sessionEnded = () => [
+    "Your session has ended, so this form is not saved. ",
+    Object.assign(document.createElement("a"), { href: SIGN_IN, target: "_blank", textContent: "Sign in again in a new tab" }),
+    ", then submit it here.",
+  ];
+
+  // Gives the page's forms the CSRF token of a newer session. Returns false unless there is one for the same tenant.
+  const renewToken = async () => {
+    const own = document.querySelector("main").dataset;
+    const response = await fetch(location.href, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const latest = parse(await response.text()).querySelector("main#content")?.dataset;
+    if (!latest?.csrf || latest.csrf === own.csrf || latest.csrfTenant !== own.csrfTenant) return false;
+    for (const input of document.querySelectorAll("[name=csrf]")) input.value = latest.csrf;
+    own.csrf = latest.csrf;
+    return true;
+  };
+
+  // A background request, such as a live update, must not take the user away from a form with unsaved entries.
+  let editedForm = null;
+  document.addEventListener("input", ({ target }) => {
+    if (target.form?.matches("[method=post]")) editedForm = target.form;
+  });
+  document.addEventListener("htmx:beforeOnLoad", (event) => {
+    if (!editedForm?.isConnected || !event.detail.xhr.getResponseHeader("hx-redirect")?.startsWith(SIGN_IN)) return;
+    event.preventDefault();
+    if (!editedForm.querySelector("#failure")) addError(editedForm, null, ...sessionEnded());
+  });
+
+  // ---- Results ----
+
+  // The browser would post again after Back or a reload. A replaced history entry is loaded with GET instead.
+  const forgetPost = () => {
+    if (!document.querySelector("main[data-posted]")) return;
+    history.replaceState(null, "", document.querySelector("a[data-continue]")?.href ?? location.href);
   };
 
   // Resolves once the page's style sheets and scripts are in this document too.
@@ -42,26 +89,37 @@
     htmx.swap(document.body, page.body.innerHTML, { swapStyle: "innerHTML", settleDelay: 0 });
     await Promise.resolve(); // ui.js enhances the new fields first.
     document.dispatchEvent(new Event("relay:shown"));
-    if (unsavedForm) returnedForms.keepEntries(unsavedForm);
+    if (unsavedForm) editedForm = returnedForms.keepEntries(unsavedForm);
+    forgetPost();
     scrollTo(0, 0);
     document.querySelector("main").focus({ preventScroll: true });
     revealMessage();
   };
 
-  const submit = async (form, pressed) => {
+  const post = (form, pressed) => {
     const body = new URLSearchParams(new FormData(form));
     if (pressed?.name) body.append(pressed.name, pressed.value);
     body.set("keeps_entries", "yes");
+    return fetch(pressed?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  };
+
+  const submit = async (form, pressed) => {
     let response, text;
     try {
-      response = await fetch(pressed?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+      response = await post(form, pressed);
+      if (response.status === 403 && await renewToken()) response = await post(form, pressed);
       text = await response.text();
     } catch {
       return fail(form, pressed, NO_RESPONSE);
     }
-    // The form stays busy until the next page has loaded.
-    if (response.redirected) return new Promise(() => location.assign(response.url));
-    const page = new DOMParser().parseFromString(text, "text/html");
+    if (response.redirected) {
+      // With `next`, the form was saved, and only the page after it needs a new session.
+      const { pathname, searchParams } = new URL(response.url);
+      if (pathname === SIGN_IN && !searchParams.has("next")) return fail(form, pressed, ...sessionEnded());
+      // The form stays busy until the next page has loaded.
+      return new Promise(() => location.assign(response.url));
+    }
+    const page = parse(text);
     // Any other markup may be a proxy's.
     if (page.querySelector("main#content") && !page.querySelector(".problem")) return show(page, returnedForms.isUnsaved(response, page) && form);
     // The user now knows the result, so the next attempt counts as new. After a server error, the form may have acted.
@@ -85,5 +143,6 @@
     for (const form of document.forms) form.ariaBusy = null;
   });
 
+  forgetPost();
   revealMessage();
 })();

@@ -27,9 +27,10 @@ window.returnedForms = (() => {
     for (let section = element.closest("details"); section; section = section.parentElement.closest("details")) section.open = true;
   };
 
+  // Returns the form that now has the entries, if there is one.
   const keepEntries = (sent) => {
     const returned = findAgain(sent);
-    if (!returned) return;
+    if (!returned) return null;
     const entered = new Map(entriesOf(sent).map((each) => [keyOf(each), each]));
     const replaced = changedByOthers(sent, returned);
     for (const control of entriesOf(returned)) {
@@ -42,6 +43,7 @@ window.returnedForms = (() => {
       control[property] = old[property];
       control.dispatchEvent(new Event("input", { bubbles: true }));
     }
+    return returned;
   };
 
   // Whether a response is a form that was not saved.
