@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 
-from relay.domain.delivery.left_behind import History, is_repair, start_after_change
+from relay.domain.delivery.left_behind import History, changes_channels, is_repair, start_after_change
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.ids import EPOCH
 
@@ -18,6 +18,7 @@ def test_a_change_of_channels_is_no_repair():
     config = EndpointConfig(name="shop", url="https://example.com")
     assert is_repair(config, replace(config, event_types=("paid",)))
     assert not is_repair(config, replace(config, channels=("v2",)))
+    assert changes_channels(config, replace(config, channels=("v2",)))
 
 
 def history(**minutes):
@@ -33,7 +34,7 @@ RESUMED = {"stopped_at": 20, "resumed_at": 30, "changed_at": 30}
         pytest.param({}, None, id="no change"),
         pytest.param({"subscribed_at": 9, "changed_at": 9}, 0, id="subscription"),
         pytest.param({"subscribed_at": 9, "changed_at": 10}, None, id="later change"),
-        pytest.param({"subscribed_at": 9, "changed_at": 9, "channels_changed_at": 4}, 4, id="channels"),
+        pytest.param({"subscribed_at": 9, "changed_at": 9, "unread_until": 4}, 4, id="long audit log"),
         pytest.param({"subscribed_at": 9, "changed_at": 9, "dismissed_until": 5}, 5, id="dismissed"),
         pytest.param(RESUMED | {"subscribed_at": 9}, None, id="subscription before a stop"),
         pytest.param(RESUMED | {"subscribed_at": 25}, 0, id="subscription during a stop"),
@@ -41,3 +42,9 @@ RESUMED = {"stopped_at": 20, "resumed_at": 30, "changed_at": 30}
 )
 def test_start_after_a_change(facts, start):
     assert start_after_change(history(**facts)) == at(start)
+
+
+@pytest.mark.parametrize(("queued", "start"), [(None, 0), (2, 4), (6, 9)])
+def test_offer_starts_when_the_endpoint_left_the_last_channels_that_got_events(queued, start):
+    changed = replace(history(subscribed_at=9, changed_at=9, queued_at=queued), channel_changes=(at(9), at(4)))
+    assert start_after_change(changed) == at(start)

@@ -299,6 +299,32 @@ async def test_no_event_arrives_again_in_its_other_version(harness, operator, to
     assert (await pending(harness, endpoint)).keys() == receipts([refund])
 
 
+async def test_corrected_channel_offers_the_events_since_the_mistake(harness, operator):
+    endpoint = await harness.create(channels=["v1"])
+    for channel in ("v1", "v2"):
+        await post_alone(harness, relay_channels=channel)
+    await succeed(harness)
+    assert await operator.run(f"endpoints update {endpoint['id']} --channel v22") == []
+    _, lost = [await post_alone(harness, relay_channels=channel) for channel in ("v1", "v2")]
+    await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/test")
+    await succeed(harness)
+    await operator.follow(f"endpoints update {endpoint['id']} --channel v2")
+    assert (await pending(harness, endpoint)).keys() == receipts([lost])
+
+
+async def test_plain_recovery_repeats_the_offer_of_a_repair(harness, operator):
+    endpoint = await harness.create(event_types=["invoce.*"])
+    lost = await post_alone(harness)
+    assert await operator.run(f"endpoints update {endpoint['id']} --event-type '*'")
+    offered = await operator.preview(f"recover --endpoint {endpoint['id']}")
+    assert "--missing-since" in offered
+    started = await asyncio.to_thread(operator.shell.run, *shlex.split(offered), "--no-wait", "--json")
+    while await step(harness):
+        pass
+    assert (await pending(harness, endpoint)).keys() == receipts([lost])
+    assert (await harness.get(f"/v1/recoveries/{json.loads(started.stdout)['id']}")).json()["warnings"] == []
+
+
 async def test_endpoint_that_moved_while_turned_off_gets_each_event_once(harness, operator):
     endpoint = await harness.create(channels=["v1"], when_disabled="skip")
     await act(harness, endpoint, "disable")
