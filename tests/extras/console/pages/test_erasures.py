@@ -141,3 +141,36 @@ async def test_admin_finishes_an_operators_erasure_only_within_its_own_reach(har
     assert (f"{path}/finish" in (await browser.get(path)).values("action")) == may_finish
     assert (await browser.post(f"{path}/finish")).status == (303 if may_finish else 403)
     assert await relay.count("deliveries where discarded_at is not null") == may_finish
+
+
+async def test_waiting_erasure_can_be_found_again_and_links_to_its_events(harness, browser):
+    organization = await create_organization(harness.relay, "acct_org", ("ada",))
+    organization.act_in("ada")
+    await harness.relay.create()
+    receipt = (await harness.relay.post_event(Relay_Subject="grace"))["receipt_id"]
+    await harness.relay.post_event(Relay_Subject="eve")
+    await browser.sign_in(organization.secret)
+    url = (await browser.post("/console/erasures", {"subject": "grace", "covers": "*", **CONFIRMED})).location
+
+    async def is_linked():
+        pages = ("/console/?range=1h", "/console/erasures", "/console/settings/audit")
+        return [url in (await browser.get(page)).values("href") for page in pages]
+
+    progress = await browser.get(url)
+    assert progress.values("data-awaited") == [receipt]
+    assert f"/console/receipts/{receipt}?tenant={organization.customers['ada']}" in progress.values("href")
+    assert await is_linked() == [True, True, True]
+    await browser.post(f"{url}/finish")
+    assert await is_linked() == [False, False, True]
+
+
+async def test_erasure_lists_no_event_beyond_its_readers_reach(harness, browser):
+    organization = await create_organization(harness.relay, "acct_org", ("ada",))
+    organization.act_in("ada")
+    await harness.relay.create()
+    await harness.relay.post_event(Relay_Subject="grace")
+    await browser.sign_in(organization.secret)
+    url = (await browser.post("/console/erasures", {"subject": "grace", "covers": "*", **CONFIRMED})).location
+    await harness.relay.sql("update erasures set covers = '*'")  # As if an operator had started it.
+    page = await browser.get(url)
+    assert (page.values("data-status"), page.values("data-awaited")) == (["running"], [])
