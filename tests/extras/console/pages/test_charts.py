@@ -194,6 +194,10 @@ async def test_last_month_is_the_previous_calendar_month(harness, browser):
         assert "range=last-month" in (await browser.get(f"{path}?range=24h")).markup
         times = (await browser.get(f"{path}?range=last-month")).values("datetime")
         assert [time[:13] for time in times[:2]] == [f"{since}T00", f"{until}T00"]
+        assert "data-partial-month" not in (await browser.get(f"{path}?range=last-month")).markup
+    await harness.relay.sql("delete from counted_hours where hour >= $1::date - 2", until)
+    for path in ("/console/", "/console/customers"):
+        assert "data-partial-month" in (await browser.get(f"{path}?range=last-month")).markup
 
 
 async def test_overview_and_customers_show_shares_rounded_down(harness, browser):

@@ -2,6 +2,8 @@
 
 from urllib.parse import urlsplit
 
+import pytest
+
 from tests.support.organizations import create_organization
 
 SETTINGS = "/console/settings"
@@ -13,9 +15,20 @@ async def test_deleting_a_source_warns_once_of_its_handlers_and_their_held_event
     for name in ("first", "second", "third"):
         await relay.send("POST", f"/v1/endpoints/{(await relay.create(name=name, source='shop'))['id']}/pause")
     page = f"{SETTINGS}/sources/{source['id']}"
-    assert (await browser.get(page)).values("data-stake") == ["final", "orphaned"]
+    assert (await browser.get(page)).values("data-stake") == ["both", "final", "orphaned"]
     await relay.send("POST", urlsplit(source["ingest_url"]).path, {"type": "paid"})
-    assert (await browser.get(page)).values("data-stake") == ["final", "orphaned", "held"]
+    assert (await browser.get(page)).values("data-stake") == ["both", "final", "orphaned", "held"]
+    assert (await browser.get(page)).texts('data-stake="held"')[0].startswith("3 waiting deliveries")
+
+
+@pytest.mark.parametrize(
+    ("source", "signs"), [({"provider": "token"}, False), ({"provider": "github", "secret": "s"}, True)]
+)
+async def test_rotation_mentions_handlers_only_if_they_get_a_signature(harness, admin, source, signs):
+    created = (await harness.relay.send("POST", "/v1/sources", {"name": "shop", **source})).json()
+    await harness.relay.create(source="shop", sign_as_vendor=True)
+    stakes = (await admin.get(f"{SETTINGS}/sources/{created['id']}")).values("data-stake")
+    assert ("handlers_switch" in stakes) == signs
 
 
 async def test_deleting_a_customer_counts_its_waiting_events_first(harness):
