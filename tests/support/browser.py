@@ -138,6 +138,13 @@ class PageMonitor:
             assert any(re.search(pattern, error) for error in raised), f"no error matched {pattern!r}; got {raised}"
         self.errors += [error for error in raised if not any(re.search(pattern, error) for pattern in patterns)]
 
+    @contextmanager
+    def allowing(self, pattern: str) -> Iterator[None]:
+        """Allow errors that match the pattern inside the block, without requiring one."""
+        known = len(self.errors)
+        yield
+        self.errors[known:] = [error for error in self.errors[known:] if not re.search(pattern, error)]
+
     def assert_clean(self) -> None:
         """Raise `AssertionError` if any unexpected error was recorded."""
         assert not self.errors, "\n".join(self.errors)

@@ -19,6 +19,7 @@ from starlette.routing import Route
 
 from relay.extras.console.app import PAGE_MODULES
 from tests.extras.console.browser.conftest import Visitor
+from tests.extras.console.browser.history import assert_back_is_safe
 from tests.support.browser import WITHOUT_SCRIPT, assert_accessible, next_page
 from tests.support.showcase import Showcase
 
@@ -544,8 +545,10 @@ OPERATOR_PREFIX = f"{SETTINGS}/tenants"
 @pytest.mark.parametrize("route", ACTIONS)
 async def test_action_takes_effect(visitor: Visitor, axe_script: str, route: str) -> None:
     """Each page visited is also checked with axe-core."""
-    _, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATOR_PREFIX) else None)
+    monitor, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATOR_PREFIX) else None)
     await ACTIONS[route](User(page, visitor.relay, axe_script))
+    with monitor.allowing("status of 404"):  # Earlier pages may show something that the action deleted.
+        await assert_back_is_safe(page)
 
 
 @pytest.mark.slow

@@ -1,4 +1,7 @@
-"""Every form of the console and the portal shows its error or question in view, and keeps what was entered."""
+"""Every form of the console and the portal shows its error or question in view, and keeps what was entered.
+
+Enter in a field does nothing unexpected, and Back never submits again.
+"""
 
 import re
 from dataclasses import dataclass
@@ -11,6 +14,7 @@ from relay.extras.console.app import ROUTES as CONSOLE_ROUTES
 from relay.extras.portal.app import ROUTES as PORTAL_ROUTES
 from tests.extras.console.browser.conftest import http_client, session_token
 from tests.extras.console.browser.forms import FORMS, SEARCHES, SECRET, WITHOUT_FIELDS
+from tests.extras.console.browser.history import assert_back_is_safe
 from tests.extras.console.browser.pages import key_for, patterns, urls
 from tests.support.browser import PHONE, assert_fits_viewport
 from tests.support.portal import Portal, open_page
@@ -60,6 +64,17 @@ IS_COVERED = """(message) => {
   const { left, top, bottom, width } = message.getBoundingClientRect();
   return [top + 2, bottom - 2].some((y) => !message.contains(document.elementFromPoint(left + width / 2, y)));
 }"""
+# Notes the button that a submission uses, and stops the submission.
+WATCH = """(form) => {
+  form.noValidate = true;
+  window.watcher = new AbortController();
+  addEventListener("submit", (event) => {
+    window.pressed = [event.submitter?.name ?? "", event.submitter?.textContent.trim() ?? ""];
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  }, { capture: true, signal: watcher.signal });
+}"""
+TAKE_PRESSED = "() => { const { pressed } = window; window.pressed = null; return pressed; }"
 
 
 @dataclass
@@ -75,6 +90,8 @@ class Scene:
 def scene(relay):
     portal = Portal.create(relay, transports=["discord", "sqs"])
     portal.api.call("PUT", "/v1/event-types/order.paid", {"example": {"total": 1}})
+    for number in range(8):  # A long catalog gives the type picker its search box.
+        portal.api.call("PUT", f"/v1/event-types/invoice.step{number}", {"description": "A step."})
     endpoint = portal.customer.endpoint("shop", relay.unused_url)
     portal.customer.call("POST", f"/v1/endpoints/{endpoint}/pause")
     portal.customer.send("order.paid")
@@ -130,6 +147,18 @@ async def submit_and_check(page, element, form, screenshot):
     return message
 
 
+async def press_enter_in_each_field(page, element):
+    """Return the name and label of the button that Enter presses, for each field in which it submits the form."""
+    await element.evaluate(WATCH)
+    pressed = {}
+    for field in await element.query_selector_all("input:visible:enabled"):
+        await field.press("Enter")
+        if button := await page.evaluate(TAKE_PRESSED):
+            pressed[await field.get_attribute("name")] = tuple(button)
+    await page.evaluate("watcher.abort()")
+    return pressed
+
+
 def cases(forms):
     return [
         pytest.param(
@@ -149,6 +178,8 @@ async def test_error_is_in_view_and_keeps_every_entry(visitor, scene, form, scre
         await page.route(f"**{await element.get_attribute('action')}*", lambda route: route.abort())
     with monitor.expecting(r"status of 4\d\d|ERR_FAILED"):
         await submit_and_check(page, element, form, tmp_path / "error.png")
+        if not form.loses_connection:
+            await assert_back_is_safe(page)
         await page.close()  # A live list would go on to refresh through the lost connection.
 
 
@@ -158,6 +189,21 @@ async def test_question_is_in_view_and_keeps_every_entry(visitor, scene, form, s
     await element.evaluate(ENTER, form.asks)
     message = await submit_and_check(page, element, form, tmp_path / "question.png")
     assert await message.get_attribute("id") == "question"
+    returned = (await message.evaluate_handle("(question) => question.form")).as_element()
+    pressed = await press_enter_in_each_field(page, returned)
+    if form.button and "excluded" in pressed:
+        assert pressed["excluded"][1] == form.button
+    await assert_back_is_safe(page)
+
+
+@pytest.mark.parametrize(("form", "screen"), cases(FORMS))
+async def test_enter_submits_only_from_an_entry_and_never_picks_another_action(visitor, scene, form, screen):
+    _, page, element = await open_form(visitor, scene, form, screen)
+    entered = await element.evaluate(READ)
+    pressed = await press_enter_in_each_field(page, element)
+    assert None not in pressed, "A control without a name only edits another field."
+    assert {name for name, _ in pressed.values()} <= {""}
+    assert await element.evaluate(READ) == entered
 
 
 @pytest.mark.slow
@@ -187,6 +233,20 @@ async def test_changed_form_is_asked_about_again_and_saves_its_secret(visitor, t
     await save.click()
     await expect(page.get_by_text("Canceled 4 events")).to_be_in_viewport()
     assert list(tenant.call("GET", f"/v1/endpoints/{endpoint}")["headers"]) == ["Authorization"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("user", ["console", "portal"])
+async def test_missing_choice_is_shown_with_its_options_on_a_phone(visitor, scene, user, tmp_path):
+    (form,) = (each for each in FORMS if each.name == f"{user}/endpoints/{{id}}/edit")
+    _, page, element = await open_form(visitor, scene, form, "phone")
+    await element.evaluate(ENTER, form.asks)
+    await submit_and_check(page, element, form, tmp_path / "question.png")
+    await page.get_by_role("button", name="Save").click()
+    for shown in ("#excluded-error", "[name=excluded][value=send]", "[name=excluded][value=cancel]"):
+        await expect(page.locator(shown)).to_be_in_viewport()
+        assert not await page.locator(shown).evaluate(IS_COVERED)
+    await page.screenshot(path=tmp_path / "choice.png")
 
 
 def test_every_route_that_takes_a_form_is_listed():
