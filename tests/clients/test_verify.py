@@ -16,6 +16,13 @@ def test_accepts_only_valid_requests(profile):
             verify(body, headers, secret, **options_for(profile))
 
 
+def test_a_secret_can_have_surplus_padding():
+    headers = signed(SignatureProfile.STANDARD)
+    verify(BODY, headers, f"{NEW.expose()}=")
+    with pytest.raises(InvalidSignature):
+        verify(BODY.strip(), headers, f"{NEW.expose()}=")
+
+
 def test_request_cannot_choose_the_format_without_a_timestamp():
     for body, headers, secret, _ in unnamed_github_cases():
         verify(body, headers, secret, profile="github")

@@ -197,7 +197,8 @@ def test_openais_published_signature():
         "webhook-signature": "v1,gUAg4R2hWouRZqRQG4uJypNS8YK885G838+EHb4nKBY=",
     }
     secret = "whsec_RdvaYFYUXuIFuEbvZHwMfYFhUf7aMYjYcmM24+Aj40c="
-    assert send("openai", headers, body, secret=secret, now=1750861210).type == "openai.response.completed"
+    for padded in (secret, secret.rstrip("="), f"{secret}=", f"{secret}===="):
+        assert send("openai", headers, body, secret=padded, now=1750861210).type == "openai.response.completed"
 
 
 def test_squares_published_signature():

@@ -118,8 +118,9 @@ def signature(profile: Profile, prefix: str, body: bytes, secret: str) -> str | 
     message = prefix.encode(errors="replace") + body
     if profile not in ("standard", "svix"):
         return hmac.digest(secret.encode(), message, "sha256").hex()
+    digits = secret.removeprefix("whsec_").rstrip("=")  # A vendor's secret can have any amount of padding.
     try:
-        key = b64decode(secret.removeprefix("whsec_"), validate=True)
+        key = b64decode(digits + "=" * (-len(digits) % 4), validate=True)
     except ValueError:
         return None
     return b64encode(hmac.digest(key, message, "sha256")).decode() if key else None
