@@ -193,3 +193,10 @@ async def test_special_password_works_in_both_forms(database_server, shared_dsn)
         assert [await value(each, "select user") for each in (url, join(given))] == [role, role]
     finally:
         await database_server.run(f"drop role {role}")
+
+
+async def test_the_driver_reads_no_variable_for_the_embedded_database(shared_dsn, monkeypatch):
+    for rule in LIBPQ_PARAMETERS.values():
+        if rule.variable:
+            monkeypatch.setenv(rule.variable, "unusable")
+    assert await value(shared_dsn) == 1
