@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -87,6 +88,19 @@ def remove(folder: Path, name: str) -> None:
     shutil.rmtree(cluster.with_name("removed"), ignore_errors=True)
 
 
+@contextmanager
+def unreachable(folder: Path, name: str):
+    """Replace a data directory with a link to itself. Unlike a mode of 0, that also stops root."""
+    cluster = ServerPaths(folder, name).cluster
+    moved = cluster.rename(cluster.with_name("moved"))
+    cluster.symlink_to(cluster)
+    try:
+        yield
+    finally:
+        cluster.unlink()
+        moved.rename(cluster)
+
+
 def primary_of(folder: Path) -> list[str]:
     clusters = {name: ServerPaths(folder, name).cluster for name in REPLICAS}
     return [name for name, cluster in clusters.items() if cluster.exists() and not is_standby(cluster)]
@@ -163,6 +177,40 @@ def test_furthest_standby_is_promoted_when_primary_is_lost(
     assert primary_of(folder) == [ahead]
     assert rows(before, "SELECT n FROM kept ORDER BY n") == [(1,), (2,)]
     write(folder)
+
+
+def test_unreadable_primary_is_not_replaced(folder: Path, servers: EmbeddedReplicas) -> None:
+    write(folder)
+    pids = servers.pids
+    with unreachable(folder, "r1"), pytest.raises(UnusableDataDirectory, match=message_with(folder / "pg" / "r1")):
+        servers.repair()
+    assert repair_until_streaming(folder, servers)
+    write(folder)
+    assert (primary_of(folder), servers.pids, stored_rows(folder)) == (["r1"], pids, [1, 2, 3])
+
+
+def test_all_servers_stop_although_the_primary_is_unreadable(folder: Path, servers: EmbeddedReplicas) -> None:
+    pids = servers.pids
+    with unreachable(folder, "r1"):
+        servers.stop()
+    assert all(map(has_exited, pids))
+
+
+def test_unreadable_primary_prevents_a_start(folder: Path) -> None:
+    with unreachable(folder, "r1"), pytest.raises(UnusableDataDirectory, match=message_with(folder / "pg" / "r1")):
+        EmbeddedReplicas(folder, 3, quorum=2).start()
+    assert (primary_of(folder), running_dsn(folder)) == (["r1"], None)
+
+
+def test_unreadable_standby_is_kept_while_the_primary_restarts(folder: Path, servers: EmbeddedReplicas) -> None:
+    marker, lines = mark(folder, "r2"), []
+    kill(folder, "r1")
+    with unreachable(folder, "r2"):
+        assert not servers.repair(lines.append)
+        assert rows(servers.superuser_dsn("r1"), "SELECT n FROM kept") == [(1,)]
+    assert any(str(folder / "pg" / "r2") in line for line in lines)
+    assert repair_until_streaming(folder, servers)
+    assert marker.exists()
 
 
 def test_other_standby_follows_new_primary_without_restart(folder: Path, servers: EmbeddedReplicas) -> None:
