@@ -18,6 +18,7 @@ from relay_client import AsyncRelay, Relay
 
 URL = sys.argv[1]
 TLS = ssl.create_default_context()
+TLS.verify_flags &= ~ssl.VERIFY_X509_STRICT
 
 
 class Wrapper(httpx.BaseTransport):

@@ -11,7 +11,9 @@ from relay_client import AsyncRelay, Relay
 URL = "http://127.0.0.1:1"
 
 
-async def test_a_patch_of_httpx_applies_to_the_default_client(monkeypatch):
+@pytest.mark.parametrize("proxy", ["", URL])
+async def test_a_patch_of_httpx_applies_to_the_default_client(monkeypatch, proxy):
+    monkeypatch.setenv("http_proxy", proxy)
     transport = httpx.MockTransport(lambda _: httpx.Response(200, json="mocked"))
     for name in ("Client", "AsyncClient"):
         monkeypatch.setattr(httpx, name, partial(getattr(httpx, name), transport=transport))

@@ -35,6 +35,7 @@ from relay.app.dispatcher import send_limits
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.net import CaBundleNotFound
+from relay.portability.tls import client_context
 from relay.settings import BindAddress, Settings, read
 from relay.store.db.database import Database
 from relay.store.encryption.keys import register_keys
@@ -296,7 +297,7 @@ def json_server(document: Any, status: int = 200, date: datetime | None = None) 
 async def test_unready_gateway_reports_each_failed_check() -> None:
     document = {"ready": False, "checks": {"database": "ok", "queue": "the oldest is late", "dispatcher": "none"}}
     with json_server(document, status=503) as url:
-        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
+        found = await diagnose_gateway(url, verify=NO_CA_CONTEXT)
     texts = [each.text for each in found.findings if each.level is Level.FAULT]
     assert texts == ["queue: the oldest is late", "dispatcher: none"]
 
@@ -304,7 +305,7 @@ async def test_unready_gateway_reports_each_failed_check() -> None:
 @pytest.mark.parametrize("document", [{"hello": "world"}, ["ready"], {"ready": True, "checks": None}])
 async def test_other_service_at_relay_url_is_an_error(document: Any) -> None:
     with json_server(document) as url:
-        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
+        found = await diagnose_gateway(url, verify=NO_CA_CONTEXT)
     assert not found.is_relay
     assert (found.findings[0].level, "RELAY_URL" in found.findings[0].text) == (Level.FAULT, True)
 
@@ -312,7 +313,7 @@ async def test_other_service_at_relay_url_is_an_error(document: Any) -> None:
 async def test_gateway_clock_skew_is_a_warning() -> None:
     ready = {"ready": True, "checks": {"database": "ok"}}
     with json_server(ready, date=datetime.now(UTC) - timedelta(hours=1)) as url:
-        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
+        found = await diagnose_gateway(url, verify=NO_CA_CONTEXT)
     (clock,) = [each for each in found.findings if each.check == "gateway clock"]
     assert clock.level is Level.WARNING
     assert numbers(clock.text)[0] > 3_500
@@ -377,7 +378,7 @@ async def test_database_and_gateway_clocks_are_separate_checks(shared_dsn: str) 
 async def test_gateway_without_database_is_one_error() -> None:
     document = {"database": "no response", "queue": "it is not known", "dispatcher": "it is not known"}
     with json_server({"ready": False, "checks": document}, status=503) as url:
-        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
+        found = await diagnose_gateway(url, verify=NO_CA_CONTEXT)
     assert [document["database"] in each.text for each in found.findings if each.level is Level.FAULT] == [True]
 
 
@@ -386,9 +387,9 @@ async def test_untrusted_gateway_certificate_suggests_ssl_cert_file(tmp_path: Pa
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(server.certificate, server.key)
     with scripted(lambda _: (200, {"ready": True, "checks": {"database": "ok"}}), context) as api:
-        unrelated = await diagnose_gateway(api.url, trust_env=False)
-        trust = ssl.create_default_context(cafile=str(server.ca_file))
-        known = await diagnose_gateway(api.url, trust_env=False, verify=trust)
+        unrelated = await diagnose_gateway(api.url)
+        trust = client_context(cafile=str(server.ca_file))
+        known = await diagnose_gateway(api.url, verify=trust)
     assert "SSL_CERT_FILE" in unrelated.findings[0].text
     assert (unrelated.is_relay, known.is_relay) == (False, True)
 

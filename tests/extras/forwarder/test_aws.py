@@ -9,6 +9,7 @@ import httpx
 import pytest
 
 from relay.extras.forwarder import queues
+from relay.extras.forwarder.broker import Misconfigured
 from tests.net.certificate_authority import CertificateAuthority
 
 QUEUE = "sqs://us-east-2/123456789012/orders"
@@ -63,6 +64,15 @@ async def test_a_quota_is_reported_without_returning_the_held_messages(status, r
         source = await queues.find_queue(f"{QUEUE}.fifo", variables, is_source=True).open_reader(stack, print)
         assert [len(await source.receive(wait=False)) for _ in range(2)] == [1, 0]
         assert bool(source.limit) == is_limited
+
+
+async def test_an_unusable_proxy_is_a_wrong_setting(monkeypatch):
+    monkeypatch.setenv("ALL_PROXY", "ftp://127.0.0.1:1")
+    # Relay treats this spelling of 127.0.0.1 as a remote host.
+    queue = queues.SqsQueue(queues.parse_resource("sqs", QUEUE), "http://127.1:1", keys=None)
+    async with AsyncExitStack() as stack:
+        with pytest.raises(Misconfigured, match="ALL_PROXY"):
+            await queue.open_writer(stack)
 
 
 async def test_ca_bundle_replaces_the_general_one(tmp_path, monkeypatch):

@@ -15,6 +15,7 @@ import httpx
 
 from relay_client import Relay, RelayError, inbox, outbox
 from relay_client._certificate import CertificateClient
+from relay_client._environment import tls_context
 from relay_client._operations import counted, log
 
 _PROGRAM = "relay-outbox"
@@ -116,7 +117,7 @@ def _tls_context(url: str) -> ssl.SSLContext:
     if certificate and not url.lower().startswith("https:"):
         raise ValueError("RELAY_CLIENT_CERT requires TLS. Use https:// in Relay's URL.")
     try:
-        context = httpx.create_ssl_context()
+        context = tls_context()
         if certificate:
             context.load_cert_chain(certificate, key, password="")  # Without a password, OpenSSL could prompt for one.
     except OSError as error:
@@ -124,7 +125,6 @@ def _tls_context(url: str) -> ssl.SSLContext:
             f"Cannot load a certificate ({error.strerror}). Check that SSL_CERT_FILE, RELAY_CLIENT_CERT and "
             "RELAY_CLIENT_KEY name PEM files, and that the key is unencrypted."
         ) from error
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # That profile rejects many private certificate authorities.
     return context
 
 
@@ -139,7 +139,7 @@ def _forward(args: argparse.Namespace) -> None:
         raise ValueError("Set both RELAY_SOURCE and RELAY_SOURCE_SECRET, or neither.")
     if not (api_key or source or _variable("RELAY_CLIENT_CERT")):
         log.warning("RELAY_API_KEY is not set. If Relay returns 401, set it to a key with the `ingest` scope.")
-    with CertificateClient(_tls_context(args.url), _variable("RELAY_CLIENT_CERT")) as http:
+    with CertificateClient(args.url, _tls_context(args.url), _variable("RELAY_CLIENT_CERT")) as http:
         relay = Relay(args.url, api_key, http_client=http, source=source, signing_secret=secret)
         log.info("Forwarding the outbox.")
         options = {"once": args.once, "batch_size": args.batch_size, "poll_seconds": args.poll_seconds}

@@ -11,6 +11,8 @@ from typing import Any
 
 import httpx
 
+from relay_client._environment import ProxyTransport, find_proxy
+
 _PEM = re.compile(rb"-----BEGIN CERTIFICATE-----(.*?)-----END", re.DOTALL)
 # The standard library cannot parse a certificate. In DER, its validity is the first pair of adjacent times, each of
 # which is a UTCTime (tag 0x17) or a GeneralizedTime (tag 0x18).
@@ -30,10 +32,11 @@ def read_expiry(path: str) -> datetime | None:
 
 
 class CertificateClient(httpx.Client):
-    """An HTTP client whose network errors say so if the `certificate` that `tls` has loaded is expired."""
+    """An HTTP client for `url`, whose network errors say so if the `certificate` that `tls` has loaded is expired."""
 
-    def __init__(self, tls: ssl.SSLContext, certificate: str | None) -> None:
-        super().__init__(verify=tls)
+    def __init__(self, url: str, tls: ssl.SSLContext, certificate: str | None) -> None:
+        proxy = find_proxy(url)
+        super().__init__(verify=tls, trust_env=False, transport=ProxyTransport(proxy, tls) if proxy else None)
         self._expires_at = read_expiry(certificate) if certificate else None
 
     def send(self, request: httpx.Request, **options: Any) -> httpx.Response:
