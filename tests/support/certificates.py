@@ -12,6 +12,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from relay.portability.tls import client_context
+
 _VALIDITY = dt.timedelta(days=1)
 _LEEWAY = dt.timedelta(minutes=5)
 
@@ -26,6 +28,12 @@ class ServerCertificate:
     certificate: Path
     key: Path
     ca_file: Path
+
+    def context(self) -> ssl.SSLContext:
+        """Return a server's TLS context that presents this certificate."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.certificate, self.key)
+        return context
 
 
 def issue(directory: Path, *names: str) -> ServerCertificate:
@@ -57,7 +65,7 @@ class ClientCertificate:
 
     def context(self, ca_file: Path) -> ssl.SSLContext:
         """Return a TLS context that presents this certificate and trusts the given CA."""
-        context = ssl.create_default_context(cafile=str(ca_file))
+        context = client_context(cafile=str(ca_file))
         context.load_cert_chain(self.certificate, self.key)
         return context
 
@@ -118,26 +126,15 @@ def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
 def _create_ca(
     common_name: str = "Authority of the tests", signed_by: str | None = None
 ) -> tuple[ec.EllipticCurvePrivateKey, x509.Certificate]:
+    """Create a CA without key usage, as plain `openssl req -x509` does. Python's default context rejects such a CA."""
     key = ec.generate_private_key(ec.SECP256R1())
     root_key = key if signed_by is None else ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
-    usage = x509.KeyUsage(
-        digital_signature=True,
-        content_commitment=False,
-        key_encipherment=False,
-        data_encipherment=False,
-        key_agreement=False,
-        key_cert_sign=True,
-        crl_sign=True,
-        encipher_only=False,
-        decipher_only=False,
-    )
     certificate = (
         _builder(
             name, name if signed_by is None else x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, signed_by)]), key
         )
         .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-        .add_extension(usage, critical=True)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
         .sign(root_key, hashes.SHA256())
     )

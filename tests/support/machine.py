@@ -9,13 +9,13 @@ import os
 import re
 import shlex
 import shutil
-import ssl
 import sys
 from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 
 import httpx
 
+from relay.portability.tls import client_context
 from tests.docs.tree import ROOT
 from tests.support import systemd_units
 from tests.support.doc_blocks import RUN, SHELL, blocks
@@ -125,7 +125,7 @@ class Machine:
 
     def client(self, address, prefix=""):
         """Return a client of the proxy that connects from this address."""
-        trust = ssl.create_default_context(cafile=self.ca_file)
+        trust = client_context(cafile=self.ca_file)
         transport = httpx.AsyncHTTPTransport(verify=trust, local_address=address)
         return httpx.AsyncClient(base_url=f"https://{self.host}{prefix}", transport=transport, timeout=START_SECONDS)
 

@@ -6,7 +6,6 @@ The gateway has TLS, the producer has a client certificate and an HMAC secret, a
 import hashlib
 import json
 import re
-import ssl
 from contextlib import ExitStack
 from dataclasses import dataclass
 from itertools import product
@@ -15,6 +14,7 @@ import httpx
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.lifecycle import DeliveryState
+from relay.portability.tls import client_context
 from tests.support.certificates import ClientCA, issue
 from tests.support.credentials import signature_headers
 from tests.support.installation import eventually
@@ -67,7 +67,7 @@ class Company:
         gateway = installation.gateway(**tls)
         installation.dispatcher()
         self._url = gateway.url
-        self._tls = ssl.create_default_context(cafile=str(server.ca_file))
+        self._tls = client_context(cafile=str(server.ca_file))
         self.admin = self.client(json.loads(created.stdout)["secret"])
         source = {"auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com", "event_types": ["invoice.*"]}
         secret = self.call("POST", "/v1/sources", name="billing-api", **source)["secret"]

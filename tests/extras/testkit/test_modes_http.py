@@ -4,13 +4,13 @@ import gzip
 import http.client
 import select
 import socket
-import ssl
 import time
 from contextlib import ExitStack, suppress
 
 import httpx
 import pytest
 
+from relay.portability.tls import client_context
 from relay.web.anonymous import AnonymousLimits
 from tests.extras.testkit.conftest import TIMEOUT_SECONDS
 from tests.support.servers.receiver import Receiver
@@ -226,7 +226,7 @@ def test_oversized_body_returns_413(connection: socket.socket) -> None:
 
 def test_https_is_served_and_can_be_reset() -> None:
     with Receiver(tls=True) as secure:
-        context = ssl.create_default_context(cafile=secure.ca_file)
+        context = client_context(cafile=secure.ca_file)
         assert (
             httpx.post(secure.url("/ok"), verify=context, trust_env=False, timeout=TIMEOUT_SECONDS).status_code == 200
         )
@@ -274,7 +274,7 @@ def test_hanging_requests_are_not_shed_to_save_memory(receiver: Receiver, client
 
 def test_close_aborts_idle_https_connection(caplog: pytest.LogCaptureFixture) -> None:
     with Receiver(tls=True) as secure:
-        context = ssl.create_default_context(cafile=secure.ca_file)
+        context = client_context(cafile=secure.ca_file)
         with httpx.Client(verify=context, trust_env=False, timeout=TIMEOUT_SECONDS) as client:
             assert client.post(secure.url("/ok")).status_code == 200
             secure.close()

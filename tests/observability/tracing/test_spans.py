@@ -25,7 +25,10 @@ from relay.observability.tracing.spans import (
     TracingListener,
 )
 from tests.support.attempt_facts import DELIVERY, attempt
+from tests.support.certificates import ClientCA, issue
 from tests.support.servers.collector import Collector, attributes
+from tests.support.servers.connect_proxy import tunneling
+from tests.support.servers.scripted_server import ScriptedServer
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 PARENT = f"00-{TRACE}-{SPAN}-01"
@@ -78,6 +81,58 @@ def test_full_collector_url_is_used_unchanged() -> None:
         spans(recorded(TRACED))
         spans.close(TIMEOUT_SECONDS)
         assert collector.requests[0][0] == "/v1/traces"
+
+
+@pytest.mark.parametrize(
+    ("variables", "is_trusted"),
+    [
+        ({"OTEL_EXPORTER_OTLP_CERTIFICATE": "own"}, True),
+        ({"OTEL_EXPORTER_OTLP_CERTIFICATE": "own", "REQUESTS_CA_BUNDLE": "other"}, True),
+        ({"OTEL_EXPORTER_OTLP_TRACES_CERTIFICATE": "own", "CURL_CA_BUNDLE": "other"}, True),
+        ({"REQUESTS_CA_BUNDLE": "own"}, True),
+        ({"OTEL_EXPORTER_OTLP_CERTIFICATE": "other", "REQUESTS_CA_BUNDLE": "own"}, False),
+        ({}, False),
+    ],
+)
+def test_the_most_specific_variable_selects_the_collectors_ca(variables, is_trusted, tmp_path, monkeypatch) -> None:
+    issued = issue(tmp_path, "127.0.0.1")
+    files = {"own": issued.ca_file, "other": ClientCA(tmp_path).path}
+    for name in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
+        monkeypatch.delenv(name, raising=False)
+    for name, file in variables.items():
+        monkeypatch.setenv(name, str(files[file]))
+    with Collector(tls=issued.context()) as collector:
+        _, error = send_one(collector.url)
+    assert (bool(collector.spans), "CERTIFICATE_VERIFY_FAILED" in error) == (is_trusted, not is_trusted)
+
+
+def test_a_private_ca_is_trusted_through_a_proxy(tmp_path, monkeypatch) -> None:
+    issued = issue(tmp_path, "127.0.0.1")
+    monkeypatch.setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", str(issued.ca_file))
+    with (
+        Collector(tls=issued.context()) as collector,
+        ScriptedServer(tunneling(int(collector.url.split(":")[2])), tls=issued.context()) as proxy,
+    ):
+        monkeypatch.setenv("HTTPS_PROXY", proxy.url(""))
+        assert send_one(collector.url) == (0, "")
+    assert len(proxy.requests) == 1
+
+
+def test_only_the_collectors_own_proxy_matters(collector: Collector, monkeypatch) -> None:
+    with ScriptedServer(tunneling()) as proxy:
+        monkeypatch.setenv("ALL_PROXY", f"socks5://127.0.0.1:{proxy.port}")
+        lost, error = send_one(collector.url)
+        assert (lost, "ALL_PROXY" in error) == (2, True)
+        monkeypatch.setenv("NO_PROXY", "fd12:3456::/64,127.0.0.0/8")
+        assert send_one(collector.url) == (0, "")
+
+
+def send_one(url: str) -> tuple[int, str]:
+    exporter = Way(url, process="dispatcher", version="1.2.3")
+    try:
+        return exporter.send([SpanData(recorded(TRACED), ENDED)])
+    finally:
+        exporter.stop()
 
 
 def test_attempt_continues_event_trace_and_links_to_producer(collector: Collector) -> None:

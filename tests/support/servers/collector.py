@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import TracebackType
@@ -17,7 +18,8 @@ from opentelemetry.proto.trace.v1.trace_pb2 import Span
 class Collector:
     """Records every span and responds with `status`. If `silent` is true, it never responds."""
 
-    def __init__(self, *, status: int = 200, silent: bool = False) -> None:
+    def __init__(self, *, status: int = 200, silent: bool = False, tls: ssl.SSLContext | None = None) -> None:
+        self._scheme = "https" if tls else "http"
         self.status = status
         self.spans: list[Span] = []
         self.resources: list[dict[str, Any]] = []
@@ -45,11 +47,13 @@ class Collector:
 
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self._server.daemon_threads = True
+        if tls:
+            self._server.socket = tls.wrap_socket(self._server.socket, server_side=True)
         self._serving = threading.Thread(target=self._server.serve_forever, args=(0.05,))
 
     @property
     def url(self) -> str:
-        return f"http://127.0.0.1:{self._server.server_port}"
+        return f"{self._scheme}://127.0.0.1:{self._server.server_port}"
 
     def __enter__(self) -> Self:
         self._serving.start()

@@ -17,6 +17,7 @@ import pytest
 from cryptography import x509
 
 from relay.api_client import source_auth
+from relay.portability.tls import client_context
 from relay_client import AsyncRelay, AuthenticationError, Event, Relay, _operations, outbox
 from tests.cli.conftest import Shell
 from tests.support.certificates import ClientCA, issue
@@ -68,7 +69,7 @@ def start(installation, key):
         tls_cert=str(server.certificate), tls_key=str(server.key), tls_client_ca=str(clients.path)
     )
     source = {"name": "billing", "auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com"}
-    with httpx.Client(verify=ssl.create_default_context(cafile=server.ca_file), trust_env=False) as http:
+    with httpx.Client(verify=client_context(cafile=server.ca_file), trust_env=False) as http:
         secret = Relay(gateway.url, key, http_client=http).sources.create(**source)["secret"]
     variables = dict(line.split("=") for line in block(GUIDE, "RELAY_SOURCE=billing").text.split())
     variables |= {"RELAY_URL": gateway.url, "RELAY_SOURCE_SECRET": secret}

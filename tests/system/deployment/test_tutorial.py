@@ -16,6 +16,7 @@ import httpx
 import pytest
 
 from relay.embedded.programs import find_programs
+from relay.portability.tls import client_context
 from tests.support.browser import TIMEOUT_MS, find_browser, running_browser
 from tests.support.certificates import issue
 from tests.support.doc_blocks import block
@@ -190,7 +191,7 @@ async def follow_tutorial(machine, prefix, inbox, browser_home):
 async def check_senders_that_hang_up(machine):
     source = json.loads(await machine.run("relay sources create device --provider token"))
     url = httpx.URL(source["ingest_url"])
-    trust = ssl.create_default_context(cafile=machine.ca_file)
+    trust = client_context(cafile=machine.ca_file)
     trust.maximum_version = ssl.TLSVersion.TLSv1_2  # With TLS 1.3's unread tickets, closing would reset the connection.
     head = f"POST {url.path} HTTP/1.1\r\nHost: {machine.host}\r\nContent-Type: application/json\r\nContent-Length: 7"
     for number in range(10):

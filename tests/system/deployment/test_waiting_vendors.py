@@ -12,6 +12,7 @@ import httpx
 import pytest
 
 from relay.gateway.ingest.vendors.outage_queue import WaitLimits
+from relay.portability.tls import client_context
 from tests.support.certificates import issue
 from tests.support.doc_blocks import block
 from tests.support.installation import LOOPBACK, api, eventually, free_port
@@ -29,7 +30,7 @@ HANG_UPS = 420  # More than nginx can hold by default.
 
 
 def trusting(ca_file):
-    trust = ssl.create_default_context(cafile=ca_file)
+    trust = client_context(cafile=ca_file)
     trust.maximum_version = ssl.TLSVersion.TLSv1_2  # With TLS 1.3's unread tickets, closing would reset the connection.
     return trust
 

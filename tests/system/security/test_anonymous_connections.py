@@ -5,7 +5,6 @@ import json
 import re
 import signal
 import socket
-import ssl
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
@@ -15,6 +14,7 @@ import httpx
 import pytest
 
 from relay.portability.resources import raise_open_file_limit
+from relay.portability.tls import client_context
 from relay.web.server.parser import MAX_HEADERS
 from tests.support.certificates import issue
 from tests.support.credentials import signature_headers
@@ -104,7 +104,7 @@ def flood(stack, url, payloads, tls=None):
 async def test_flood_replaces_no_worker_and_senders_get_through(installation, tmp_path, scheme, kind):
     raise_open_file_limit(2 * CONNECTIONS)
     issued = issue(tmp_path, LOOPBACK)
-    trusting = ssl.create_default_context(cafile=issued.ca_file)
+    trusting = client_context(cafile=issued.ca_file)
     tls, settings = None, {}
     if scheme == "https":
         tls, settings = trusting, {"tls_cert": str(issued.certificate), "tls_key": str(issued.key)}

@@ -9,7 +9,6 @@ import asyncio
 import json
 import re
 import shlex
-import ssl
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -17,6 +16,7 @@ from typing import Any
 import httpx
 import pytest
 
+from relay.portability.tls import client_context
 from tests.docs.tree import ROOT
 from tests.support.certificates import ClientCA, issue
 from tests.support.installation import Installation, eventually, free_port
@@ -68,8 +68,8 @@ def test_documented_mtls_setup_works_and_revocation_is_immediate(
         workers="2",
         log_level="debug",
     )
-    anonymous_tls = ssl.create_default_context(cafile=str(ca_file))
-    client_tls = ssl.create_default_context(cafile=str(ca_file))
+    anonymous_tls = client_context(cafile=str(ca_file))
+    client_tls = client_context(cafile=str(ca_file))
     client_tls.load_cert_chain(directory / "billing.pem", directory / "billing.key")
     with httpx.Client(
         base_url=gateway.url,

@@ -1,11 +1,11 @@
 """A real gateway and dispatcher report the producers that cannot publish over mTLS, or soon will not."""
 
-import ssl
 from datetime import timedelta
 
 import httpx
 import pytest
 
+from relay.portability.tls import client_context
 from tests.support.certificates import ClientCA, issue
 from tests.support.credentials import signature_headers
 from tests.support.installation import NO_CA_CONTEXT, eventually
@@ -27,7 +27,7 @@ async def test_notices_reach_a_chat_and_failed_handshakes_are_counted(installati
     installation.dispatcher()
 
     def request(method, path, context=None, **options):
-        context = context or ssl.create_default_context(cafile=server.ca_file)
+        context = context or client_context(cafile=server.ca_file)
         return httpx.request(method, gateway.url + path, verify=context, trust_env=False, timeout=DEADLINE, **options)
 
     def manage(method, path, **body):

@@ -1,11 +1,11 @@
 """Anonymous connections are bounded, and a flood of them displaces only its own kind."""
 
 import asyncio
-import ssl
 from functools import partial
 
 import pytest
 
+from relay.portability.tls import client_context
 from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionMemoryAccount
 from relay.web.server.tls import TlsConfig
 from tests.support.certificates import issue
@@ -119,7 +119,7 @@ async def test_unfinished_tls_handshake_is_shed(tmp_path, limits, hello):
         first = await connect(hello)
         await connect(hello)
         await first.wait_closed()
-        sender = await connect(tls=ssl.create_default_context(cafile=issued.ca_file))
+        sender = await connect(tls=client_context(cafile=issued.ca_file))
         assert (await sender.exchange(GET)).status == 200
 
 

@@ -26,6 +26,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from relay.domain.auth.certificate import fingerprint_subject
+from relay.portability.tls import client_context
 from relay.process.errors import CannotRun
 from relay.process.sockets import bound_address, listen
 from relay.settings import BindAddress, read
@@ -74,7 +75,7 @@ class TlsGateway:
         """Return the client's TLS context."""
         if client is not None:
             return client.context(self.server.ca_file)
-        return ssl.create_default_context(cafile=str(self.server.ca_file))
+        return client_context(cafile=str(self.server.ca_file))
 
     async def connect(self, client: ClientCertificate | None) -> RawConnection:
         """Open a connection that presents this certificate."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-import ssl
 from contextlib import suppress
 from datetime import UTC
 from email.utils import parsedate_to_datetime
@@ -17,6 +16,7 @@ import pytest
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.app.wiring.dispatcher_http import dispatcher_http
+from relay.portability.tls import client_context
 from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.web.server.connection import TRANSPORT, ConnectionTimeouts, HttpConnection
@@ -462,7 +462,7 @@ async def test_serves_https_with_certificate(tmp_path: Path) -> None:
     issued = issue(tmp_path, "localhost", "127.0.0.1")
     settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
     async with served(hello, tls=tls_from_settings(settings)) as server:
-        trusting = ssl.create_default_context(cafile=str(issued.ca_file))
+        trusting = client_context(cafile=str(issued.ca_file))
         async with httpx.AsyncClient(verify=trusting, trust_env=False) as client:
             assert (await client.get(server.url.replace("http:", "https:"))).text == "hello"
 
@@ -478,7 +478,7 @@ async def test_departed_https_client_is_reported_at_once(tmp_path: Path, ending:
             received.put_nowait((await receive())["type"])
 
     async with served(waiting, tls=tls, timeouts=ConnectionTimeouts(half_closed=3600)) as server:
-        url, trusting = httpx.URL(server.url), ssl.create_default_context(cafile=str(issued.ca_file))
+        url, trusting = httpx.URL(server.url), client_context(cafile=str(issued.ca_file))
         _, writer = await asyncio.open_connection(url.host, url.port, ssl=trusting)
         writer.write(GET)
         async with asyncio.timeout(TIMEOUT_SECONDS):
@@ -498,7 +498,7 @@ async def test_https_request_runs_although_its_client_has_hung_up(tmp_path: Path
         await hello(scope, receive, send)
 
     async with served(app, tls=tls) as server, asyncio.timeout(TIMEOUT_SECONDS):
-        url, trusting = httpx.URL(server.url), ssl.create_default_context(cafile=str(issued.ca_file))
+        url, trusting = httpx.URL(server.url), client_context(cafile=str(issued.ca_file))
         _, writer = await asyncio.open_connection(url.host, url.port, ssl=trusting)
         writer.write(request("POST", "/", body=b"event"))
         writer.close()
