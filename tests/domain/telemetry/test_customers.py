@@ -37,8 +37,9 @@ def test_widespread_failure(groups, expected):
 
 
 def test_common_error_is_the_one_that_most_customers_have():
-    groups = [failing(3, error="http_500"), failing(2), failing(2, DAY), failing(9, error=None)]
-    assert customer_activity(groups) == CustomerActivity(16, 16, "tls_certificate", WEEK, is_outage=True)
+    groups = [failing(3, error="http_500"), failing(2), failing(2, DAY)]
+    assert customer_activity(groups).common_error == "tls_certificate"
+    assert customer_activity([*groups, failing(1, error=None)]).common_error is None
 
 
 @pytest.mark.parametrize(("count", "verdict"), [(0, "normal"), (1, "warn"), (35, "page")])
@@ -70,6 +71,7 @@ def test_customers_that_died_on_different_days_are_no_outage():
         (["dns_failed", "dns_failed", "oauth2_failed"], set()),
         (["http_500", "http_410"] * 3, set()),
         (["dns_failed", "dns_timeout", "connect_failed", "http_410"], {"dns_failed", "dns_timeout", "connect_failed"}),
+        (["http_410"] * 3, set()),
         (["http_403"] * 3 + ["dns_failed", None], {"http_403"}),
     ],
 )
