@@ -1,4 +1,5 @@
 -- Bulk re-drives and discards that run in the background.
+-- Idioms (docs/internals/sql.md): unmerged query, index match.
 
 -- name: running_bulk_jobs
 -- parameters: tenant
@@ -7,8 +8,22 @@ select j.* from dead_letter_jobs j where j.tenant = $1 and j.status = 'running' 
 
 -- name: recent_bulk_jobs
 -- parameters: tenant, limit
--- index: dead_letter_jobs_of_tenant
-select j.* from dead_letter_jobs j where j.tenant = $1 order by j.created_at desc limit $2;
+-- index: dead_letter_jobs_of_tenant, tenants_of_parent
+-- Return the jobs of a tenant's latest bulk actions, newest first. An organization's action has a job in each customer
+-- that it covers, and they share their filters, which include the time of the confirmation.
+with jobs as (
+    select j.* from dead_letter_jobs j where j.tenant = $1
+    union all
+    select j.* from tenants t
+    cross join lateral (select * from dead_letter_jobs j0 where j0.tenant = t.id offset 0) j
+    where t.parent <> '' and t.parent = $1 and t.removed_at is null
+      and j.actor_tenant <> t.id  -- A customer's own actions stay in its own history.
+), dated as (
+    select j.*, min(j.created_at) over (partition by j.is_discard, j.filters, j.actor) as started_at from jobs j
+), numbered as (
+    select j.*, dense_rank() over (order by j.started_at desc, j.is_discard, j.filters, j.actor) as action from dated j
+)
+select j.* from numbered j where j.action <= $2 order by j.action, j.count desc, j.id;
 
 -- name: insert_bulk_job
 -- parameters: tenant, id, is_discard, filters, total, actor, actor_tenant, user_name, is_restricted
