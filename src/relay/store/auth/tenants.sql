@@ -182,6 +182,21 @@ select t.id from tenants t where t.parent = $1 and t.svix_id = $2 order by t.rem
 -- index: tenants_of_parent
 select exists (select from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null);
 
+-- name: exact_customers
+-- parameters: organization, text, limit
+-- index: tenants_search
+-- Return the customers whose ID, uid or name is the text, in either case. A null organization stands for all.
+select t.id from (
+    select t0.id, t0.uid, t0.name from tenants t0
+    where t0.id > '' and t0.removed_at is null and t0.name <> ''
+      and t0.kind = 'customer'
+      and ($organization::text is null or $organization in (t0.parent, t0.id))
+    order by t0.id offset 0
+) t
+where (select lower($text::text)) in (t.id, lower(t.uid), lower(t.name))
+order by t.uid is distinct from $text, t.id
+limit $limit;
+
 -- name: search_tenants
 -- parameters: tenant, kind, after_tenant, limit, search_text
 -- index: tenants_search, tenants_pkey
