@@ -138,6 +138,8 @@ CHANGES = {
     "scheduled": "update deliveries set scheduled_for = now() + interval '1 day', due_at = now() + interval '1 day'"
     " where tenant = $1 and status = 'pending'",
     "only failing": "with forgotten as (delete from dead_letters_noted) delete from deliveries where tenant = $1",
+    "skipped": "update deliveries set status = 'dead', dead_at = now(), dead_reason = 'endpoint_disabled'"
+    " where tenant = $1",
     "unrouted": "update receipts set unrouted_at = now() where tenant = $1",
     "paused": "update endpoints set status = 'paused' where tenant = $1",
     "removed endpoint": "update endpoints set removed_at = now() where tenant = $1",

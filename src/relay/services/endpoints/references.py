@@ -45,7 +45,7 @@ class EndpointMatch:
 
 @query(portal=True)
 async def resolve_endpoint(ctx: Context, text: str, tenant: str | None, *, field: str) -> EndpointMatch | None:
-    """Return the match within a list's `tenant` parameter, if any. Reject `field` if several endpoints have the label."""
+    """Return the match within a list's `tenant` parameter, if any. Reject `field` if the label is ambiguous."""
     if "\0" in text:
         return None
     scope, endpoint_id = await ctx.resolve_tenants(tenant), None

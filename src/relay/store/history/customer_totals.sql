@@ -56,7 +56,7 @@ with ack_window (since, until) as not materialized (
     full join (select * from endpoints e0 where e0.id = any (array(select id from endpoint_facts))) e on e.id = f.id
     where e.removed_at is null
     union all
-    select d.tenant, 'dead', count(*) from deliveries d
+    select d.tenant, 'dead', count(*) filter (where d.dead_reason <> 'endpoint_disabled') from deliveries d
     where d.status = 'dead' and d.discarded_at is null
     group by d.tenant
     union all

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.async_api import expect
 
@@ -21,7 +23,7 @@ async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor,
     inflow = page.locator("#inflow")
     await expect(inflow.locator(".big")).to_have_text("3")
     await expect(inflow.locator(".state.bad")).to_be_visible()
-    await expect(inflow.get_by_role("link")).to_have_attribute("href", unrouted)
+    await expect(inflow.get_by_role("link")).to_have_attribute("href", re.compile(re.escape(f"{unrouted}&since=")))
     await expect(page.locator(f'.alert.warn a[href="{unrouted}"]')).to_be_visible()
 
 

@@ -18,6 +18,7 @@ from relay.domain.notices.subjects import Backlog
 from relay.domain.notices.summary import OpenProblem, ProblemSummary
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
+from relay.extras.console.pages.overview.holds import MAX_HELD, list_holds
 from relay.extras.console.pages.overview.signals import OPEN_END, STATES
 from relay.extras.console.pages.overview.view import MAX_ROWS, overview
 from relay.services.signals.problems import OpenProblemShown
@@ -133,7 +134,8 @@ def test_unrouted_events_are_one_alert_that_links_to_the_no_route_filter() -> No
         "consumer": None, "letters": 1, "reasons": {"no_route": 1}, "verdict": "page"
     }  # fmt: skip
     unrouted = "/console/dead-letters?reason=no_route"
-    assert (alert_links(document), view_of(document).inflow.url) == ([("warn", unrouted)], unrouted)
+    assert alert_links(document) == [("warn", unrouted)]
+    assert view_of(document).inflow.url.startswith(f"{unrouted}&")
 
 
 def test_forgotten_channels_are_a_warning_that_links_to_every_type():
@@ -186,11 +188,12 @@ def test_capped_count_is_marked() -> None:
     assert [each.value for each in view_of(document).backlog[:2]] == [f"{format_count(10_000)}+"] * 2
 
 
-@pytest.mark.parametrize(("count", "url"), [(1, "/console/endpoints/ep_0"), (30, "/console/endpoints?state=paused")])
-def test_backlog_counts_its_blocked_endpoints(count: int, url: str) -> None:
+@pytest.mark.parametrize(("count", "listed"), [(1, 1), (30, MAX_HELD)])
+def test_backlog_counts_its_blocked_endpoints(count: int, listed: int) -> None:
     document = signals(closed_lanes={"paused": {"lanes": count, "first": [*map(blocked_endpoint, range(count))]}})
-    (link,) = view_of(document).holds
-    assert (numbers(link.name), link.url) == ([str(count)], url)
+    (hold,) = list_holds("acct_default", SignalsShown.model_validate(document), {})
+    assert (numbers(hold.name), len(hold.endpoints), hold.unlisted) == ([str(count)], listed, count - listed)
+    assert hold.endpoints[0].url.startswith("/console/endpoints/ep_0")
 
 
 @pytest.mark.parametrize(
@@ -265,16 +268,16 @@ def test_bar_without_data_shows_only_thresholds() -> None:
 
 
 def test_consumer_links_to_its_dead_letters() -> None:
-    document = signals()
+    document = signals(at="2030-01-01T00:15:30.000Z")
     document["dead_letter_inflow"]["data"][0]["consumer"] = "a&b=<c>"
-    assert view_of(document).inflow.url == "/console/dead-letters?consumer=a%26b%3D%3Cc%3E"
+    assert view_of(document).inflow.url == "/console/dead-letters?consumer=a%26b%3D%3Cc%3E&since=2030-01-01T00:01:00Z"
 
 
 def test_invisible_changes_give_equal_view() -> None:
-    document = signals(at="2030-01-01T00:00:00.000Z")
+    document = signals(at="2030-01-01T00:00:02.000Z")
     document["oldest_open_receipt"]["seconds"] += 0.01
     document["commit_latency"]["p99_seconds"] += 1e-6
-    assert view_of(document) == view_of(signals())
+    assert view_of(document) == view_of(signals(at="2030-01-01T00:00:00.000Z"))
 
 
 @pytest.mark.parametrize(
@@ -353,8 +356,7 @@ async def test_endpoint_is_listed_once_by_severity(harness, browser, state, brea
     await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")
     assert re.findall(r'class="state (\w+)"', "".join(rows(page))) == tones
-    commands = "".join(page.texts('class="commands"'))
-    assert page.text.count("Billing") - commands.count("Billing") == len(tones)
+    assert sum("Billing" in row for row in rows(page)) == len(tones)
     assert f"/console/endpoints/{endpoint}" in page.values("href")
 
 
@@ -418,6 +420,7 @@ async def test_list_that_is_cut_short_hides_no_failing_endpoint(harness, browser
 async def test_long_table_is_cut_and_a_reader_gets_no_recover_button(harness, browser):
     for _ in range(MAX_ROWS + 2):
         await harness.relay.create()
+    await harness.relay.post_event()
     await harness.relay.sql("update endpoint_state set failing_since = now(), last_failed_at = now()")
     await pass_time(harness.relay, timedelta(minutes=3))
     page = await browser.get("/console/")

@@ -1,0 +1,45 @@
+"""List the endpoints whose due deliveries are blocked, by reason. No other page has exactly these."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from relay.domain.plurals import inflect
+from relay.extras.console.links import tenant_url
+from relay.extras.console.pages.overview.view import ENDPOINTS, Hold, Link
+from relay.services.signals.service import SignalsShown
+from relay.wording.endpoints import Named, endpoint_label
+from relay.wording.limits import DISABLED, PAUSED
+from relay.wording.signals import format_count
+
+MAX_HELD = 10
+
+_BLOCKED_ADJECTIVES = {
+    PAUSED: "paused",
+    DISABLED: "disabled",
+    "breaker": "failing",
+    "rate_limit": "rate-limited",
+    "shared_limit": "rate-limited",
+    "retry_after": "throttled",
+}
+"""An adjective for the endpoints that each limit blocks. For any other limit, it is "busy"."""
+
+
+def held_endpoints(signals: SignalsShown) -> list[str]:
+    """Return the IDs of the blocked endpoints that get a link."""
+    return [each.endpoint_id for blocked in signals.blocked_endpoints.values() for each in blocked.first[:MAX_HELD]]
+
+
+def list_holds(tenant: str, signals: SignalsShown, names: Mapping[str, Named]) -> list[Hold]:
+    """Return a hold for each reason. `names` has the `held_endpoints`, by ID."""
+    holds = []
+    for limit, blocked in sorted(signals.blocked_endpoints.items()):
+        links = []
+        for each in blocked.first[:MAX_HELD]:
+            label = endpoint_label(names[each.endpoint_id]) if each.endpoint_id in names else each.consumer
+            customer = None if each.tenant == tenant else each.tenant
+            url = tenant_url(f"{ENDPOINTS}/{each.endpoint_id}", customer)
+            links.append(Link(f"{each.tenant_name} / {label}" if customer else label, url))
+        name = f"{format_count(blocked.total)} {_BLOCKED_ADJECTIVES.get(limit, 'busy')} {inflect(blocked.total, 'endpoint')}"
+        holds.append(Hold(name, links, blocked.total - len(links)))
+    return holds
