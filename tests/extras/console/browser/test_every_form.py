@@ -133,7 +133,7 @@ async def submit_and_check(page, element, form, screenshot):
 
     message = (await page.wait_for_function(FOCUSED_MESSAGE)).as_element()
     await expect(page.locator("[data-impact-of][aria-busy=true]")).to_have_count(0)  # The preview grows the save bar.
-    await page.screenshot(path=screenshot)
+    await page.screenshot(path=screenshot, caret="initial")  # Hiding it leaves inline styles, which the CSP forbids.
     box, viewport = await message.bounding_box(), page.viewport_size
     assert -1 <= box["y"] <= viewport["height"] - box["height"] + 1
     assert not await message.evaluate(IS_COVERED)

@@ -29,7 +29,7 @@ async def test_form_is_saved_after_signing_in_again(visitor, tenant, tmp_path):
     await monitor.context.clear_cookies()
     await save.click()
     await expect(page.locator("#failure a")).to_be_in_viewport()
-    await page.screenshot(path=tmp_path / "ended.png")
+    await page.screenshot(path=tmp_path / "ended.png", caret="initial")
     assert "typed" not in await page.evaluate("JSON.stringify([localStorage, sessionStorage, history.state])")
 
     await sign_in_beside(page, tenant.admin)

@@ -96,19 +96,19 @@
     revealMessage();
   };
 
-  const post = (form, pressed) => {
+  const post = async (form, pressed) => {
     const body = new URLSearchParams(new FormData(form));
     if (pressed?.name) body.append(pressed.name, pressed.value);
     body.set("keeps_entries", "yes");
-    return fetch(pressed?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await fetch(pressed?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    return [response, await response.text()];
   };
 
   const submit = async (form, pressed) => {
     let response, text;
     try {
-      response = await post(form, pressed);
-      if (response.status === 403 && await renewToken()) response = await post(form, pressed);
-      text = await response.text();
+      [response, text] = await post(form, pressed);
+      if (response.status === 403 && await renewToken()) [response, text] = await post(form, pressed);
     } catch {
       return fail(form, pressed, NO_RESPONSE);
     }
