@@ -14,8 +14,9 @@ async def test_pages_say_when_a_delivery_will_be_sent(visitor, tenant):
     _, page = await visitor.signed_in(key=tenant.admin)
 
     await page.goto(f"/console/receipts/{receipt}")
-    time = page.locator("[data-diagnosis=scheduled] time")
+    time = page.locator("[data-diagnosis=scheduled] time[data-show]")
     await expect(time).to_have_attribute("datetime", delivery["scheduled_for"])
+    await expect(page.locator("[data-diagnosis=scheduled]")).not_to_contain_text("UTC")
 
     await page.goto(f"/console/endpoints/{delivery['endpoint_id']}")
     await expect(page.locator("[data-fact=scheduled]")).to_have_text("1")

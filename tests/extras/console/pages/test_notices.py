@@ -23,6 +23,7 @@ async def test_form_adds_and_tests_a_recipient_and_ends_the_overviews_hint(harne
     await admin.post(f"{PAGE}/test", {"target": added.values("data-recipient")[0]})
     assert [row[0] for row in await harness.relay.sql("select is_test_due from email_recipients")] == [True]
     asked = await admin.post(f"{PAGE}/remove", {"target": added.values("data-recipient")[0]})
+    assert URL.removeprefix("https://") in asked.text
     assert (await admin.get(PAGE)).values("data-recipient") == added.values("data-recipient")
     await admin.post(f"{PAGE}/remove", asked.form("target") | {"confirmed": "yes"})
     assert (await admin.get(PAGE)).values("data-recipient") == []

@@ -125,7 +125,9 @@ async def test_a_sources_page_pauses_and_resumes_only_its_handlers(harness, admi
     assert await post_from_github(harness, admin, setup) == 200
     assert (await admin.get(page)).values("data-status")[0] == "paused"
 
-    await admin.post(f"{page}/resume", (await admin.get(f"{page}/resume")).form("handlers"))
+    confirmation = await admin.get(f"{page}/resume")
+    assert confirmation.values("data-stake") == ["sent"]
+    await admin.post(f"{page}/resume", confirmation.form("handlers"))
     assert await states() == {"github": "active", "analytics": "active", "old": "disabled"}
 
 
