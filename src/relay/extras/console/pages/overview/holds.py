@@ -40,6 +40,7 @@ def list_holds(tenant: str, signals: SignalsShown, names: Mapping[str, Named]) -
             customer = None if each.tenant == tenant else each.tenant
             url = tenant_url(f"{ENDPOINTS}/{each.endpoint_id}", customer)
             links.append(Link(f"{each.tenant_name} / {label}" if customer else label, url))
-        name = f"{format_count(blocked.total)} {_BLOCKED_ADJECTIVES.get(limit, 'busy')} {inflect(blocked.total, 'endpoint')}"
+        adjective = _BLOCKED_ADJECTIVES.get(limit, "busy")
+        name = f"{format_count(blocked.total)} {adjective} {inflect(blocked.total, 'endpoint')}"
         holds.append(Hold(name, links, blocked.total - len(links)))
     return holds
