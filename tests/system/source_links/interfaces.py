@@ -93,8 +93,9 @@ class Apply(Api):
         predicted, made, repeated = (send(config, dry_run=each, **options) for each in (True, False, True))
         for endpoint, entry in config.get("endpoints", {}).items():
             self._applied.update(("endpoints", endpoint, name) for name in entry)
-        # Only a saved repair has left events behind.
-        made["warnings"] = [each for each in made["warnings"] if not re.search("`relay recover |may lack events", each)]
+        # Only a saved endpoint can be offered or sent the events that it lacks.
+        offer = "`relay recover |`relay events resend |may lack events|this first handler"
+        made["warnings"] = [each for each in made["warnings"] if not re.search(offer, each)]
         # An overlap's end depends on the time of the request.
         expected, given = (re.sub(r"until \S+Z", "", str(each["warnings"])) for each in (predicted, made))
         assert (expected, repeated["changes"]) == (given, [])

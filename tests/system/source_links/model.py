@@ -15,6 +15,7 @@ class Source:
     id: str = ""
     url: str = ""
     first_event: int = 0
+    has_had_handler: bool = False
 
 
 @dataclass(frozen=True)
@@ -74,6 +75,17 @@ class Model:
         """A source that was created again has another secret, which never signs the earlier events."""
         is_earlier = endpoint.sign_as_vendor and event.number < self.sources[endpoint.source].first_event
         return endpoint.wants(event) and not is_earlier
+
+    def note_handlers(self):
+        """Return each source's earlier events with its first handler, if the last edit gave it one."""
+        earlier = set()
+        for endpoint in self.endpoints.values():
+            source = self.sources.get(endpoint.source)
+            if source and not source.has_had_handler:
+                source.has_had_handler = True
+                own = [each for each in self.events[source.first_event :] if each.source == source.name]
+                earlier |= {(endpoint.name, each) for each in own if endpoint.wants(each)}
+        return earlier
 
     def disconnected(self):
         """Return the handlers that get none of their source's events, and the sources that nothing receives."""

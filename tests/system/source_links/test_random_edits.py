@@ -187,12 +187,14 @@ class Traffic:
     def __init__(self, editor, installation):
         self.editor, self.installation = editor, installation
         self.model, self.tenant, self.rng = editor.model, editor.tenant, editor.rng
+        self.arrived = set()
 
     async def publish(self):
         """Send an event from each source, and one with an API key that imitates a source."""
+        earlier = self.model.note_handlers() - self.arrived
         events = [self._send(each) for each in (*self.model.sources.values(), None)]
         expected = {(each.name, one) for one in events for each in self.model.endpoints.values() if each.wants(one)}
-        assert await self._arrivals() == expected
+        assert await self._arrivals() == expected | earlier
 
     async def resend(self):
         """Resend an earlier event to each endpoint that had it, whatever that endpoint's source is now."""
@@ -235,7 +237,7 @@ class Traffic:
         """Wait for all deliveries. Check that each was allowed, and which sources' secrets it verifies with."""
 
         async def is_idle():
-            return not await self.installation.fetch(OPEN_DELIVERIES, self.tenant.id)
+            return not await self.installation.fetch(OPEN_WORK, self.tenant.id)
 
         await eventually(is_idle, DEADLINE, "all deliveries end")
         receiver, found = self.editor.receiver, set()
@@ -249,12 +251,15 @@ class Traffic:
             assert signers == ([endpoint.source] if endpoint.sign_as_vendor else []), endpoint
             assert all(event.number >= self.model.sources[name].first_event for name in signers), endpoint
             found.add((endpoint.name, event))
+        self.arrived |= found
         return found
 
 
-OPEN_DELIVERIES = """
+OPEN_WORK = """
     select from deliveries d join endpoints e on e.id = d.endpoint_id
     where e.tenant = $1 and d.status in ('pending', 'in_flight')
+    union all
+    select from replays r where r.tenant = $1 and r.status = 'running'
 """
 
 
