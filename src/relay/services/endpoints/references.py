@@ -76,4 +76,6 @@ async def find_named(ctx: Context, names: Sequence[str], tenant: str | None) -> 
 def _prefer_current(matches: list[EndpointCandidate]) -> list[EndpointCandidate]:
     """Keep the current endpoints and the removed ones that they replaced. If none is current, keep all."""
     current = {(endpoint.tenant, endpoint.name) for endpoint in matches if not endpoint.is_removed}
-    return [endpoint for endpoint in matches if not current or (endpoint.tenant, endpoint.name) in current]
+    if not current:
+        return matches
+    return [endpoint for endpoint in matches if (endpoint.tenant, endpoint.name) in current]

@@ -35,6 +35,7 @@ async def dead_letters(browser, text):
     [
         ({"url": "https://example.com/shop_3"}, "example.com/shop_3"),
         ({"url": "https://example.com/shop?token=hunter2hunter2"}, "example.com/shop?token=***"),
+        ({"url": "https://example.com/" + "shop/" * 30}, "example.com/" + "shop/" * 30),
         ({"name": "shop", "description": "Ada's shop"}, "Ada's shop"),
     ],
 )
