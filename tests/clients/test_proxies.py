@@ -5,8 +5,10 @@ import os
 import socket
 from unittest.mock import patch
 
+import httpx
 import pytest
 
+from relay.api_client.connections import ProxyFailed, Transport
 from relay.portability.proxies import find_proxy
 from relay_client import APIConnectionError, AsyncRelay, Relay, _environment
 from relay_client._certificate import CertificateClient
@@ -139,6 +141,37 @@ def test_an_unusable_proxy_is_named_without_its_password(call, closed, variable,
         with pytest.raises((ValueError, APIConnectionError), match=variable) as raised:
             call(remote(f"https://{closed}"), **{variable: value})
     assert "hunter2" not in str(raised.value)
+
+
+def test_a_proxy_that_rejects_the_login_is_named_without_tls_too(call, closed):
+    with (
+        ScriptedServer(tunneling(authorization="another")) as proxy,
+        pytest.raises((ValueError, APIConnectionError), match=r"407.*http_proxy"),
+    ):
+        call(remote(f"http://{closed}"), http_proxy=proxy.url(""))
+
+
+def test_a_proxy_that_hangs_up_is_named(call, closed):
+    with (
+        ScriptedServer(lambda peer: peer.read_head()) as proxy,
+        pytest.raises((ValueError, APIConnectionError), match="all_proxy"),
+    ):
+        call(remote(f"https://{closed}"), all_proxy=proxy.url(""))
+
+
+def test_a_request_that_reached_the_proxy_may_have_had_an_effect(closed, monkeypatch):
+    url = remote(f"http://{closed}")
+    with ScriptedServer(lambda peer: peer.read_head()) as proxy:
+        monkeypatch.setenv("http_proxy", proxy.url(""))
+        with httpx.Client(transport=Transport(url, verify=True)) as http, pytest.raises(ProxyFailed) as raised:
+            http.post(url)
+    assert not isinstance(raised.value, httpx.ConnectError)
+
+
+def test_the_doctor_names_a_proxy_that_rejects_the_login(closed, tmp_path):
+    with ScriptedServer(tunneling(authorization="another")) as proxy:
+        shell = Shell(RELAY_URL=remote(f"http://{closed}"), RELAY_DATA_DIR=str(tmp_path), HTTP_PROXY=proxy.url(""))
+        assert b"HTTP_PROXY" in shell.run("doctor").stdout
 
 
 @pytest.mark.parametrize("command", [("doctor",), ("top", "--once")])

@@ -25,9 +25,16 @@ from relay.settings.files import normalized_pem
 if TYPE_CHECKING:
     from relay.portability.proxies import Proxy
 
+_LOGIN_REQUIRED = "407 Proxy Authentication Required"
+"""httpx raises this error itself only for an `https:` URL."""
 
-class ProxyFailed(httpx.ConnectError):
-    """No connection was made through a proxy. The message names the proxy's variable."""
+
+class ProxyFailed(httpx.NetworkError):
+    """A call through a proxy got no response. The message names the proxy's variable."""
+
+
+class ProxyConnectFailed(ProxyFailed, httpx.ConnectError):
+    """The request was not sent to the server."""
 
 
 class Transport(httpx.HTTPTransport):
@@ -40,7 +47,11 @@ class Transport(httpx.HTTPTransport):
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
         with _connection_errors(self._proxy):
-            return super().handle_request(request)
+            response = super().handle_request(request)
+            if self._proxy and response.status_code == httpx.codes.PROXY_AUTHENTICATION_REQUIRED:
+                response.close()
+                raise httpx.ProxyError(_LOGIN_REQUIRED)
+            return response
 
 
 class AsyncTransport(httpx.AsyncHTTPTransport):
@@ -53,7 +64,11 @@ class AsyncTransport(httpx.AsyncHTTPTransport):
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         with _connection_errors(self._proxy):
-            return await super().handle_async_request(request)
+            response = await super().handle_async_request(request)
+            if self._proxy and response.status_code == httpx.codes.PROXY_AUTHENTICATION_REQUIRED:
+                await response.aclose()
+                raise httpx.ProxyError(_LOGIN_REQUIRED)
+            return response
 
 
 def _proxy_for(url: str) -> Proxy | None:
@@ -98,10 +113,12 @@ def _setup_errors(proxy: Proxy | None) -> Iterator[None]:
 def _connection_errors(proxy: Proxy | None) -> Iterator[None]:
     try:
         yield
-    except (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError) as error:
+    except (httpx.NetworkError, httpx.RemoteProtocolError, httpx.ConnectTimeout, httpx.ProxyError) as error:
         if proxy is None:
             raise
-        raise ProxyFailed(f"{describe_cause(error)}, through the proxy in {proxy.variable}") from error
+        is_unsent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout | httpx.ProxyError)
+        kind = ProxyConnectFailed if is_unsent else ProxyFailed
+        raise kind(f"{describe_cause(error).rstrip('.')}, through the proxy in {proxy.variable}") from error
 
 
 def describe_cause(error: httpx.HTTPError) -> str:

@@ -18,16 +18,21 @@ from urllib.request import getproxies, proxy_bypass
 from httpx import (
     URL,
     AsyncHTTPTransport,
-    ConnectError,
     ConnectTimeout,
     HTTPTransport,
     InvalidURL,
+    NetworkError,
     Proxy,
     ProxyError,
+    RemoteProtocolError,
     Request,
     Response,
+    codes,
     create_ssl_context,
 )
+
+_LOGIN_REQUIRED = "407 Proxy Authentication Required"
+"""httpx raises this error itself only for an `https:` URL."""
 
 
 class ProxySetting(NamedTuple):
@@ -70,7 +75,11 @@ class ProxyTransport(HTTPTransport):
 
     def handle_request(self, request: Request) -> Response:
         with _connection_errors(self._variable):
-            return super().handle_request(request)
+            response = super().handle_request(request)
+            if response.status_code == codes.PROXY_AUTHENTICATION_REQUIRED:
+                response.close()
+                raise ProxyError(_LOGIN_REQUIRED)
+            return response
 
 
 class AsyncProxyTransport(AsyncHTTPTransport):
@@ -83,7 +92,11 @@ class AsyncProxyTransport(AsyncHTTPTransport):
 
     async def handle_async_request(self, request: Request) -> Response:
         with _connection_errors(self._variable):
-            return await super().handle_async_request(request)
+            response = await super().handle_async_request(request)
+            if response.status_code == codes.PROXY_AUTHENTICATION_REQUIRED:
+                await response.aclose()
+                raise ProxyError(_LOGIN_REQUIRED)
+            return response
 
 
 def _for_httpx(url: str) -> Proxy:
@@ -115,5 +128,6 @@ def _setup_errors(variable: str) -> Iterator[None]:
 def _connection_errors(variable: str) -> Iterator[None]:
     try:
         yield
-    except (ConnectError, ConnectTimeout, ProxyError) as error:
-        raise type(error)(f"{str(error) or 'Timed out'}, through the proxy in {variable}") from error
+    except (NetworkError, RemoteProtocolError, ConnectTimeout, ProxyError) as error:
+        cause = str(error).rstrip(".") or "No response"
+        raise type(error)(f"{cause}, through the proxy in {variable}") from error
