@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from relay.admin.ops import write_ops_files
+from relay.gateway.api.openapi.packaged import DOCUMENT_FILE
 from tests.docs.tree import ROOT
 from tests.support.packaging import create_repository, unpack_zip_archive
 
@@ -19,7 +20,9 @@ def python(*arguments, cwd):
 
 
 def build_wheel(source):
-    return python("-c", "from setuptools import build_meta; build_meta.build_wheel('dist')", cwd=source)
+    """Build as pip does, where Relay itself cannot be imported."""
+    hide_relay = "import sys; sys.modules['relay'] = None"
+    return python("-c", f"{hide_relay}; from setuptools import build_meta; build_meta.build_wheel('dist')", cwd=source)
 
 
 def contents(directory):
@@ -42,6 +45,7 @@ def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_p
     # An upgrade or a rollback runs `pip install .` in the same checkout, so builds must share no files.
     assert not (installed / "relay" / leftover.name).exists()
     assert list(leftover.parent.iterdir()) == [leftover]
+    assert (installed / DOCUMENT_FILE.relative_to(ROOT / "src")).is_file()
 
     # With `-m`, Python imports from the current directory first.
     result = python("-m", "relay", "admin", "ops-files", "written", cwd=installed)
