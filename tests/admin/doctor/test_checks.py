@@ -60,6 +60,7 @@ from tests.support.messages import numbers
 from tests.support.partitions import create_partition, prune_day
 from tests.support.servers.cluster import Cluster
 from tests.support.servers.scripted_dns import NxDomain, Records, ScriptedDns
+from tests.support.servers.scripted_server import ScriptedServer, responding
 
 PRIVATE = {"RELAY_ALLOW_PRIVATE_ENDPOINTS": "true"}
 NOW = datetime(2026, 1, 31, tzinfo=UTC)
@@ -358,6 +359,14 @@ def test_port_is_reported_as_free_relay_or_taken() -> None:
         (unneeded,) = machine.diagnose_port(port_of(unrelated), "RELAY_TESTKIT_BIND", required=False, within=0.05)
     assert (taken.level, unneeded.level) == (Level.FAULT, Level.WARNING)
     assert "RELAY_BIND" in taken.text
+
+
+def test_relay_that_serves_tls_is_recognized_on_its_port(tmp_path) -> None:
+    body = b'{"status": 405, "code": "method_not_allowed"}'
+    response = b"HTTP/1.1 405 Method Not Allowed\r\nContent-Length: %d\r\n\r\n%b" % (len(body), body)
+    with ScriptedServer(responding(response), tls=certificates.issue(tmp_path, LOOPBACK).context()) as server:
+        (ours,) = machine.diagnose_port(BindAddress(LOOPBACK, server.port), "RELAY_BIND", within=TIMEOUT_SECONDS)
+    assert (ours.level, "https://" in ours.text) == (Level.OK, True)
 
 
 @pytest.mark.isolated
