@@ -58,6 +58,8 @@ async def test_receiving_explains_a_rejection_and_leads_to_a_live_delivery(visit
     await page.get_by_role("link", name="change the secret").click()
     await page.get_by_label("Webhook secret").fill("right")
     await page.get_by_role("button", name="Save secret").click()
+    await expect(page.get_by_role("status")).to_contain_text("1 accepted")
+    await page.get_by_role("link", name="Continue").click()
     await expect(page.locator("[data-result=good]")).to_contain_text("github.issues.opened")
     await expect(page.locator("[data-result=rejected]")).to_have_count(0)
     await assert_accessible(page, axe_script)
