@@ -182,3 +182,16 @@ async def test_one_organizations_customers_cannot_take_every_slot(harness):
         for client in clients:
             client.cancel()
     assert statuses == [200] * MAX_PER_ORGANIZATION + [429, 200]
+
+
+async def test_label_exports_the_endpoints_that_had_it_before(harness, organization):
+    endpoints = []
+    for uid in ("bob", "ada", "ada"):
+        if endpoints:
+            await harness.send("DELETE", f"/v1/endpoints/{endpoints[-1]}")
+        organization.act_in(uid)
+        endpoints.append((await harness.create(description="Shop"))["id"])
+        await deliver(harness)
+    organization.act_in(None)
+
+    assert {row["endpoint_id"] for row in await exported(harness, "tenant=*&endpoint=Shop")} == set(endpoints[1:])

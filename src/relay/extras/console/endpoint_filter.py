@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from relay.domain import ids
 from relay.services.context import Client
 from relay.services.endpoints.references import NO_MATCH, EndpointMatch, resolve_endpoint
 from relay.services.parsing import bad_filter
@@ -9,6 +10,7 @@ from relay.web.problems import ErrorCode, ProblemError
 from relay.wording.endpoints import is_generated_name
 
 FIELD = "consumer"
+MAX_PREDECESSORS = 10
 
 
 async def filtered_endpoint(client: Client, text: str, tenant: str | None) -> EndpointMatch | None:
@@ -31,4 +33,9 @@ async def field_text(client: Client, text: str, match: EndpointMatch | None, ten
         if rejection.problem.code is not ErrorCode.BAD_FILTER:
             raise
         return text  # Other endpoints have the same label.
-    return match.label if by_label == match else text
+    return match.label if by_label and by_label.endpoints == match.endpoints else text
+
+
+def predecessor_ids(match: EndpointMatch | None) -> list[str]:
+    """Return the IDs of the newest deleted endpoints that the text also matches. A filter leaves them out."""
+    return [ids.write(ids.ENDPOINT, each.id) for each in match.predecessors[:MAX_PREDECESSORS]] if match else []

@@ -1,7 +1,7 @@
 """Resolve the text that a user types for an endpoint, in a filter or an export.
 
-The text is an ID, else a name, else the label that pages show. Removed endpoints count too, because their deliveries
-remain. A name is unique only within a tenant, and a label need not be unique at all.
+The text is an ID, else a name, else the label that pages show, else a URL. Removed endpoints count too, because their
+deliveries remain. A name is unique only within a tenant, and a label need not be unique at all.
 """
 
 from __future__ import annotations
@@ -9,24 +9,31 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from typing import NamedTuple
+from uuid import UUID
 
 from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
 from relay.services.context import Context, query
 from relay.services.parsing import bad_filter
 from relay.store.history.listing import HistoryReader
 from relay.store.history.lookup import EndpointCandidate
-from relay.wording.endpoints import endpoint_label
+from relay.wording.endpoints import endpoint_label, is_shown_url
 
-NO_MATCH = "No current or removed endpoint has this name, label or ID."
+NO_MATCH = "No current or removed endpoint has this name, label, URL or ID."
 
 _MAX_CANDIDATES = 1_000
 
 
 @dataclass(frozen=True, slots=True)
 class EndpointMatch:
-    """The endpoints that a text stands for, current ones first. They all have the same name."""
+    """The endpoints that a text stands for, current ones first. They all have the same name.
+
+    `predecessors` are the same tenant's removed endpoints that match too, but had other names.
+    """
 
     endpoints: Sequence[EndpointCandidate]
+    predecessors: Sequence[EndpointCandidate] = ()
 
     @property
     def name(self) -> str:
@@ -43,12 +50,44 @@ class EndpointMatch:
         return endpoint_label(self.endpoints[0]) if self.tenant else self.name
 
 
+class ConsumerFilter(NamedTuple):
+    """A list's `consumer` as a name, and the `tenant` parameter to use with it. `endpoint` is set if just one fits."""
+
+    name: str | None
+    tenant: str | None
+    endpoint: UUID | None = None
+
+
 @query(portal=True)
 async def resolve_endpoint(ctx: Context, text: str, tenant: str | None, *, field: str) -> EndpointMatch | None:
     """Return the match within a list's `tenant` parameter, if any. Reject `field` if the label is ambiguous."""
+    return await _resolve(ctx, text, await ctx.resolve_tenants(tenant), field)
+
+
+async def resolve_consumer(ctx: Context, text: str | None, tenant: str | None) -> ConsumerFilter:
+    """Resolve the API's `consumer` filter. A name, or a text that matches nothing, stays as it is."""
+    if text is None:
+        return ConsumerFilter(text, tenant)
+    scope = await ctx.resolve_tenants(tenant)
+    is_name = bool(await ctx.deps.store(HistoryReader).lookup.endpoints_by_names(scope, [text]))
+    match = None if is_name else await _resolve(ctx, text, scope, "consumer")
+    if match is None:
+        return ConsumerFilter(text, tenant)
+    only = match.endpoints[0].id if len(match.endpoints) == 1 else None
+    # Other customers may use the same name.
+    return ConsumerFilter(match.name, tenant if isinstance(scope, str) else match.tenant, only)
+
+
+@query(portal=True)
+async def find_named(ctx: Context, names: Sequence[str], tenant: str | None) -> list[EndpointCandidate]:
+    """Return an endpoint for each of these names that one has, within a list's `tenant` parameter."""
+    return await ctx.deps.store(HistoryReader).lookup.endpoints_by_names(await ctx.resolve_tenants(tenant), names)
+
+
+async def _resolve(ctx: Context, text: str, scope: str | AllTenants, field: str) -> EndpointMatch | None:
     if "\0" in text:
         return None
-    scope, endpoint_id = await ctx.resolve_tenants(tenant), None
+    endpoint_id = None
     with suppress(ids.InvalidId):
         endpoint_id = ids.parse(ids.ENDPOINT, text)
     found = await ctx.deps.store(HistoryReader).lookup.endpoint_candidates(scope, text, endpoint_id, _MAX_CANDIDATES)
@@ -56,21 +95,24 @@ async def resolve_endpoint(ctx: Context, text: str, tenant: str | None, *, field
         return EndpointMatch(identified)
     if named := [endpoint for endpoint in found if endpoint.name == text]:
         return EndpointMatch(_prefer_current(named))
-    labeled = _prefer_current([endpoint for endpoint in found if endpoint_label(endpoint) == text])
-    if len({(endpoint.tenant, endpoint.name) for endpoint in labeled}) > 1 or len(found) == _MAX_CANDIDATES:
+    labeled = [endpoint for endpoint in found if endpoint_label(endpoint) == text]
+    matches = labeled or [endpoint for endpoint in found if is_shown_url(endpoint, text)]
+    if _is_ambiguous(matches) or len(found) == _MAX_CANDIDATES:
         raise bad_filter(field, "Several endpoints match. Use the ID from the endpoint's page.")
-    return EndpointMatch(labeled) if labeled else None
+    if not matches:
+        return None
+    chosen = matches[0]  # The current one, or else the newest.
+    siblings = [endpoint for endpoint in matches if endpoint.tenant == chosen.tenant]
+    return EndpointMatch(
+        [endpoint for endpoint in siblings if endpoint.name == chosen.name],
+        [endpoint for endpoint in siblings if endpoint.name != chosen.name],
+    )
 
 
-@query(portal=True)
-async def find_named(ctx: Context, names: Sequence[str], tenant: str | None) -> list[EndpointCandidate]:
-    """Return an endpoint for each of these names that one has, within a list's `tenant` parameter."""
-    scope, lookup = await ctx.resolve_tenants(tenant), ctx.deps.store(HistoryReader).lookup
-    endpoints = []
-    for name in names:
-        found = await lookup.endpoint_candidates(scope, name, None, _MAX_CANDIDATES)
-        endpoints += _prefer_current([endpoint for endpoint in found if endpoint.name == name])[:1]
-    return endpoints
+def _is_ambiguous(matches: Sequence[EndpointCandidate]) -> bool:
+    """Return whether several current endpoints match, or else the removed ones of several tenants."""
+    current = [endpoint for endpoint in matches if not endpoint.is_removed]
+    return len(current or {endpoint.tenant for endpoint in matches}) > 1
 
 
 def _prefer_current(matches: list[EndpointCandidate]) -> list[EndpointCandidate]:

@@ -55,6 +55,24 @@ where e.id = $id::uuid
 order by e.id = $id desc, e.name = $text desc, is_removed, e.id desc
 limit $limit;
 
+-- name: endpoints_by_names
+-- parameters: tenant, includes_customers, names text[]
+-- index: endpoints_every_name, endpoints_reference, tenants_pkey
+-- Return one endpoint for each name, a current one if possible. A null tenant stands for every tenant.
+select distinct on (e.name) e.id, e.tenant, e.name, e.description, e.url, e.removed_at is not null as is_removed
+from unnest($names::text[]) as w (name)
+cross join lateral (
+    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+     where not $includes_customers::boolean and e0.tenant = $tenant::text and e0.name = w.name offset 0)
+    union all
+    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+     where $includes_customers and array[lower(e0.name), e0.uid, e0.svix_id] && array[lower(w.name)] offset 0)
+) e
+where e.name = w.name
+  and (select t.removed_at is null and ($tenant is null or $tenant in (t.id, t.parent))
+       from tenants t where t.id = e.tenant)
+order by e.name, is_removed, e.id desc;
+
 -- name: tenant_labels
 -- parameters: within, tenants
 -- index: tenants_pkey

@@ -80,3 +80,29 @@ async def test_field_shows_a_generated_name_only_if_the_label_is_shared(harness,
     await add_dead_letter(harness, organization, "bob", url="https://example.com/shop")
     for path in (EVENTS, DEAD_LETTERS):
         assert (await get_page(browser, path, consumer=endpoint["name"])).form("since")["consumer"] == endpoint["name"]
+
+
+async def test_url_finds_an_endpoint_that_has_another_label(harness, browser, organization):
+    _, receipt = await add_dead_letter(harness, organization, "ada", name="shop", url="https://example.com/shop")
+    await add_dead_letter(harness, organization, "bob", name="shop", url="https://www.example.com/shop")
+
+    for text in ("https://example.com/shop", "example.com/shop"):
+        assert listed(await get_page(browser, EVENTS, consumer=text)) == [receipt]
+        assert listed(await dead_letters(browser, text)) == [receipt]
+
+
+@pytest.mark.parametrize("is_replacement_deleted", [False, True])
+async def test_label_leads_to_a_deleted_endpoint_that_had_it(harness, browser, organization, is_replacement_deleted):
+    old, old_receipt = await add_dead_letter(harness, organization, "ada", url="https://example.com/shop")
+    await harness.relay.send("DELETE", f"/v1/endpoints/{old['id']}")
+    new, new_receipt = await add_dead_letter(harness, organization, "ada", url="https://example.com/shop")
+    if is_replacement_deleted:
+        await harness.relay.send("DELETE", f"/v1/endpoints/{new['id']}")
+
+    for page in (
+        await get_page(browser, EVENTS, consumer="example.com/shop"),
+        await dead_letters(browser, "example.com/shop"),
+    ):
+        (link,) = [href for href in page.values("href") if f"consumer={old['id']}" in href]
+        assert listed(page) == [new_receipt]
+        assert listed(await browser.get(f"{link}&tenant=ada")) == [old_receipt]
