@@ -1,6 +1,7 @@
 """The portal's pages agree with themselves, and lead to the step that gets the missed events."""
 
 import json
+import re
 
 import pytest
 
@@ -15,6 +16,7 @@ from tests.services.resending import recoveries, replays
 from tests.services.resending.recoveries import recover, step
 from tests.support.asgi import call
 from tests.support.credentials import bearer
+from tests.support.failing import exhaust
 
 
 async def sign_in(harness, organization):
@@ -149,3 +151,17 @@ async def test_only_a_scripts_owner_can_review_it_and_dismiss_its_failures(harne
     assert (await ada.open("GET", f"{BASE}/deliveries/{claimed.id}")).values("data-script-owner") == [owner]
     shown = await ada.open("GET", page)
     assert (shown.values("data-missing"), f"{page}/dismiss" in shown.values("href")) == (["1"], owner == "customer")
+
+
+async def test_recover_is_a_button_only_while_it_would_send_something(harness, organization):
+    ada = await sign_in(harness, organization)
+    path = f"{BASE}/endpoints/{(await harness.create())['id']}"
+    button = re.compile(rf'<a class="button[^"]*" href="{path}/recover"')
+
+    async def has_button():
+        return [bool(button.search((await ada.open("GET", each)).markup)) for each in (path, f"{BASE}/deliveries")]
+
+    await harness.post_event()
+    assert await has_button() == [False, False]
+    await exhaust(harness)
+    assert await has_button() == [True, True]

@@ -121,3 +121,17 @@ async def test_history_sums_a_bulk_action_across_customers(harness, browser, org
     assert (await browser.get("/console/recoveries?tenant=ada")).texts('data-name="deliveries"') == ["2"]
     await browser.sign_in((await create_organization(harness.relay, "acct_other", ())).secret)
     assert (await browser.get("/console/recoveries")).texts('data-name="deliveries"') == []
+
+
+async def test_dead_letters_offers_a_recovery_only_if_it_has_something_to_resend(harness, admin):
+    endpoint = await harness.relay.create()
+    await harness.relay.post_event()
+
+    async def is_offered():
+        return ["Recover…" in (await admin.get(path)).markup for path in (PATH, f"{PATH}?by=endpoint")]
+
+    assert await is_offered() == [False, False]
+    await dead_letter_pending(harness)
+    assert await is_offered() == [True, True]
+    await harness.relay.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
+    assert await is_offered() == [False, False]
