@@ -6,7 +6,8 @@ versions have. A reader on no version can get any type.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Collection
+from collections.abc import AsyncGenerator, Collection
+from contextlib import aclosing
 
 from relay.domain.schemas.channel_docs import read_docs
 from relay.services.context import Context, query
@@ -25,18 +26,34 @@ async def list_versions(ctx: Context) -> list[str]:
 @query(portal=True)
 async def other_versions_types(ctx: Context, channels: Collection[str]) -> set[str]:
     """Return the caller's types that only versions other than that of `channels` have."""
-    if not channels:
+    if not await _is_version(ctx, channels):
         return set()
-    versions: set[str] = set()
-    types = set()
-    async for row in _visible_types(ctx):
-        versions.update(read_docs(row.entry.channels))
-        if row.is_only_in_others(channels):
-            types.add(row.type)
-    return set() if versions.isdisjoint(channels) else types
+    return {row.type async for row in _visible_types(ctx) if row.is_only_in_others(channels)}
 
 
-async def _visible_types(ctx: Context) -> AsyncIterator[EventType]:
+async def without_other_versions(ctx: Context, rows: list[EventType], channels: Collection[str]) -> list[EventType]:
+    """Drop the types that only other versions have. The rows usually show that `channels` has a version."""
+    kept = [row for row in rows if not row.is_only_in_others(channels)]
+    if len(kept) == len(rows) or any(_documents(row, channels) for row in kept) or await _is_version(ctx, channels):
+        return kept
+    return rows
+
+
+async def _is_version(ctx: Context, channels: Collection[str]) -> bool:
+    if not channels:
+        return False
+    async with aclosing(_visible_types(ctx)) as rows:
+        async for row in rows:
+            if _documents(row, channels):
+                return True
+    return False
+
+
+def _documents(row: EventType, channels: Collection[str]) -> bool:
+    return not read_docs(row.entry.channels).keys().isdisjoint(channels)
+
+
+async def _visible_types(ctx: Context) -> AsyncGenerator[EventType]:
     after = ""
     while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
         after = page[-1].type
