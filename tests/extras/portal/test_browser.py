@@ -194,7 +194,10 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         await frame.get_by_role("link", name="Edit endpoint").press("Enter")
         await frame.get_by_label("Endpoint URL").fill(receiver.url("/ok"))
         await frame.get_by_role("button", name="Save changes").press("Enter")
-        await frame.get_by_role("link", name="Recover", exact=True).press("Enter")
+        # The new URL restarts the retries, and the Recover button goes once they have succeeded.
+        await expect(frame.locator('#header a:text-is("Check for missed events")')).to_be_attached(timeout=120_000)
+        await frame.locator("#header summary").press("Enter")
+        await frame.get_by_role("link", name="Check for missed events").press("Enter")
         await frame.get_by_role("button", name="Recover", exact=True).press("Enter")
         await expect(frame.locator("#progress .state.good")).to_be_visible()
         await frame.get_by_role("link", name="View deliveries").press("Enter")

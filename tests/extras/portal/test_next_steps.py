@@ -16,7 +16,7 @@ from tests.services.resending import recoveries, replays
 from tests.services.resending.recoveries import recover, step
 from tests.support.asgi import call
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust
+from tests.support.failing import exhaust, fail, succeed
 
 
 async def sign_in(harness, organization):
@@ -163,5 +163,11 @@ async def test_recover_is_a_button_only_while_it_would_send_something(harness, o
 
     await harness.post_event()
     assert await has_button() == [False, False]
+    await fail(harness)
+    await harness.send("PATCH", f"/v1{path.removeprefix(BASE)}", {"url": "https://example.com/corrected"})
+    assert await has_button() == [True, True]
+    await succeed(harness)
+    assert await has_button() == [False, False]
+    await harness.post_event()
     await exhaust(harness)
     assert await has_button() == [True, True]
