@@ -108,6 +108,16 @@ async def test_export_of_one_endpoint_never_mixes_customers(harness, organizatio
     assert (await harness.get(f"{EXPORT}?tenant=bob&endpoint=ada's+shop")).status == 404
 
 
+async def test_export_does_not_take_one_customers_label_for_anothers_name(harness, organization):
+    for uid, fields in (("ada", {"description": "shop"}), ("bob", {"name": "shop"})):
+        organization.act_in(uid)
+        await harness.create(**fields)
+    organization.act_in(None)
+
+    assert (await harness.get(f"{EXPORT}?tenant=*&endpoint=shop")).json()["code"] == "bad_filter"
+    assert (await harness.get(f"{EXPORT}?tenant=bob&endpoint=shop")).status == 200
+
+
 async def test_slow_clients_hold_a_slot_but_no_transaction(harness):
     await harness.create()
     await deliver(harness, failures=3)

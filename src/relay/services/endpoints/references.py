@@ -30,10 +30,12 @@ class EndpointMatch:
     """The endpoints that a text stands for, current ones first. They all have the same name.
 
     `predecessors` are the same tenant's removed endpoints that match too, but had other names.
+    `is_shared` says that the text is also the name or label of another tenant's endpoint.
     """
 
     endpoints: Sequence[EndpointCandidate]
     predecessors: Sequence[EndpointCandidate] = ()
+    is_shared: bool = False
 
     @property
     def name(self) -> str:
@@ -93,9 +95,10 @@ async def _resolve(ctx: Context, text: str, scope: str | AllTenants, field: str)
     found = await ctx.deps.store(HistoryReader).lookup.endpoint_candidates(scope, text, endpoint_id, _MAX_CANDIDATES)
     if identified := [endpoint for endpoint in found if endpoint.id == endpoint_id]:
         return EndpointMatch(identified)
-    if named := [endpoint for endpoint in found if endpoint.name == text]:
-        return EndpointMatch(_prefer_current(named))
     labeled = [endpoint for endpoint in found if endpoint_label(endpoint) == text]
+    if named := [endpoint for endpoint in found if endpoint.name == text]:
+        tenants = {endpoint.tenant for endpoint in (*named, *labeled)}
+        return EndpointMatch(_prefer_current(named), is_shared=len(tenants) > 1)
     matches = labeled or [endpoint for endpoint in found if is_shown_url(endpoint, text)]
     if _is_ambiguous(matches) or len(found) == _MAX_CANDIDATES:
         raise bad_filter(field, "Several endpoints match. Use the ID from the endpoint's page.")
