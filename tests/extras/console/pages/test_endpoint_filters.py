@@ -1,9 +1,13 @@
 """Every filter and the export accept an endpoint's label, name or ID."""
 
+import csv
+
 import pytest
 
 from tests.extras.console.pages.dead_letters import dead_letter_pending, get_page
+from tests.extras.console.pages.endpoint_forms import form_fields
 from tests.extras.console.pages.event_list import listed
+from tests.support.failing import exhaust
 from tests.support.organizations import create_organization
 
 EVENTS, DEAD_LETTERS, EXPORT = "/console/events", "/console/customers/dead-letters", "/console/export"
@@ -106,3 +110,35 @@ async def test_label_leads_to_a_deleted_endpoint_that_had_it(harness, browser, o
         (link,) = [href for href in page.values("href") if f"consumer={old['id']}" in href]
         assert listed(page) == [new_receipt]
         assert listed(await browser.get(f"{link}&tenant=ada")) == [old_receipt]
+
+
+@pytest.mark.parametrize(
+    ("filters", "exported"),
+    [
+        ({"customer": "ada"}, {"ada"}),
+        ({"customer": "bob", "consumer": "shop"}, {"bob"}),
+        ({"consumer": "example.com/ada"}, {"ada"}),
+        ({"scope": "own"}, set()),
+        ({"until": "2020-01-01T00:00"}, set()),
+        ({}, {"ada", "bob"}),
+    ],
+)
+async def test_export_keeps_the_filters_of_the_event_list(harness, browser, organization, filters, exported):
+    for uid in ("ada", "bob"):
+        organization.act_in(uid)
+        await harness.relay.create(name="shop", url=f"https://example.com/{uid}")
+        await harness.relay.post_event()
+        await exhaust(harness.relay)
+    (link,) = [url for url in (await get_page(browser, EVENTS, **filters)).values("href") if url.startswith(EXPORT)]
+
+    fields = form_fields(await browser.get(link))
+    download = await get_page(browser, EXPORT, **fields)
+
+    assert download.status == 200
+    assert {row["tenant_uid"] for row in csv.DictReader(download.markup.splitlines())} == exported
+
+
+@pytest.mark.parametrize("field", ["customer", "customers"])
+@pytest.mark.parametrize("text", ["nobody", "a\0"])
+async def test_export_for_an_unknown_customer_is_rejected(browser, organization, field, text):
+    assert (await get_page(browser, EXPORT, format="csv", **{field: text})).status == 400

@@ -61,6 +61,13 @@ window.returnedForms = (() => {
     return message;
   };
 
+  // A download leaves its form on the screen, so the errors of an earlier try must go.
+  document.addEventListener("submit", ({ target: form }) => {
+    if (!form.matches("[data-download]")) return;
+    for (const message of form.querySelectorAll(".field-error, .error")) message.remove();
+    for (const control of form.querySelectorAll("[aria-invalid]")) control.removeAttribute("aria-invalid");
+  });
+
   // An action's inline confirmation may open below the edge of the screen.
   document.addEventListener("toggle", ({ target }) => {
     if (target.matches("details.confirm[open]")) target.scrollIntoView({ block: "nearest" });
