@@ -85,6 +85,11 @@ def test_missing_or_stale_customer_totals_cause_a_warning(changes):
     assert ("warn", "/console/settings") in alert_links(signals(**changes))
 
 
+def test_customers_inflow_omits_skipped_events_as_the_backlog_does():
+    customers = CUSTOMERS | {"new_dead_letters": {"permanent_failure": 1, "endpoint_disabled": 3}}
+    assert view_of(signals(customers=customers)).customer_letters == 1
+
+
 def test_two_slow_events_cause_no_alert():
     document = signals()
     document["commit_latency"] |= {"verdict": "page", "events": 2, "p99_seconds": 2}
