@@ -388,6 +388,35 @@ async def test_customer_downloads_an_export_inside_another_site(relay, browser, 
 
 
 @pytest.mark.slow
+async def test_back_restores_a_form_until_it_is_saved(relay, browser, receiver):
+    portal = Portal.create(relay)
+    portal.api.call("PUT", "/v1/event-types/invoice.paid", {"description": "An invoice was paid."})
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await open_page(page, portal.link())
+        await page.get_by_role("link", name="Add endpoint").first.click()
+        url, channels = page.get_by_label("Endpoint URL"), page.get_by_role("textbox", name="Channels")
+        paid = page.get_by_role("checkbox", name="invoice.paid")
+        await url.fill(receiver.url("/ok"))
+        await paid.check()
+        await page.locator("summary", has_text="Channels").click()
+        await channels.fill("v2")
+        for _ in range(2):
+            await page.get_by_role("link", name="Event catalog").click()
+            await expect_heading(page, "Event catalog")
+            await page.go_back()
+            await expect(url).to_have_value(receiver.url("/ok"))
+            await expect(paid).to_be_checked()
+            await expect(channels).to_have_value("v2")
+
+        await channels.fill("")
+        await page.get_by_role("button", name="Add endpoint").click()
+        await page.wait_for_url(re.compile("/endpoints/ep_"))
+        await page.go_back()
+        await expect(url).to_have_value("")
+
+
+@pytest.mark.slow
 async def test_customer_downloads_the_catalog(relay, browser):
     portal = Portal.create(relay)
     portal.api.call("PUT", "/v1/event-types/invoice.paid", {"payload_schema": {"type": "object"}})
