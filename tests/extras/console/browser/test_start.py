@@ -52,7 +52,7 @@ async def test_receiving_explains_a_rejection_and_leads_to_a_live_delivery(visit
         assert (
             await client.post(await page.inner_text("#ingest-url"), content=body, headers=headers)
         ).status_code == 401
-    await expect(page.locator("[data-result=rejected]")).to_contain_text("signature_mismatch")
+    await expect(page.locator("[data-result=rejected] [data-rejection=signature_mismatch]")).to_be_visible()
     await assert_accessible(page, axe_script)
 
     await page.get_by_role("link", name="change the secret").click()

@@ -43,12 +43,12 @@ async def test_dead_letters_are_grouped_by_consumer_and_reason_newest_first(
         "update deliveries set dead_at = dead_at + interval '1 second'"
         " * case dead_reason when 'refused' then 2 else 1 end"
     )
-    displayed = groups(await browser.get(GROUPS))
+    page = await browser.get(GROUPS)
+    displayed = groups(page)
     assert [row.split(" ")[0] for row in displayed[:2]] == ["mailer", "ledger"]
     assert " 3 " in displayed[0]
-    assert "refused" in displayed[0]
     assert " 3 " in displayed[1]
-    assert "no_route" in displayed[2]
+    assert page.values("data-cause")[::2] == ["refused", "no_route"]
 
 
 async def test_group_links_to_its_receipts(harness: ConsoleHarness, browser: Browser) -> None:
@@ -115,6 +115,7 @@ async def test_dead_letter_shows_its_most_specific_cause(harness, browser, reaso
     await harness.relay.sql("update deliveries set last_error = $1", last_error)
     page = await browser.get(f"{PATH}?consumer=ledger")
     assert page.values("data-cause") == [cause]
+    assert cause not in page.texts("data-cause")[0].split()
     assert all(each in page.text for each in ("invoice.paid", "ledger", " 3 "))
 
 

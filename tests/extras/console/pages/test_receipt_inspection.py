@@ -97,7 +97,28 @@ async def test_error_without_a_response_is_stated_once(harness, browser):
     )
     text = (await browser.get(path(accepted))).text
     once = ("tls_certificate", wording.label("tls_certificate"), "no local issuer")
-    assert [text.count(each) for each in once] == [1, 1, 1]
+    assert [text.count(each) for each in once] == [0, 1, 1]
+
+
+@pytest.mark.parametrize(
+    ("status", "error_class", "reason", "details"),
+    [
+        (500, None, "500 (server_error)", []),
+        (None, "total_timeout", "total_timeout (timed_out)", []),
+        (500, None, "500: the body ended early", ["the body ended early"]),
+    ],
+)
+async def test_pages_show_no_code_of_a_stored_error(harness, browser, status, error_class, reason, details):
+    accepted = await dead_event(harness.relay)
+    await harness.relay.sql(
+        "update delivery_attempts set snippet = null, status_code = $1, error_class = $2, reason = $3",
+        *(status, error_class, reason),
+    )
+    await harness.relay.sql("update deliveries set last_error = $1", reason)
+    page, letters = await browser.get(path(accepted)), await browser.get("/console/dead-letters")
+    assert page.texts('id="response-detail"') == details
+    shown = " ".join([page.text, letters.text, *letters.values("title")])
+    assert [code for code in ("server_error", "total_timeout", "timed_out") if code in shown] == []
 
 
 @pytest.mark.parametrize(
