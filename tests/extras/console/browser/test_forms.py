@@ -106,3 +106,15 @@ async def test_leaked_secret_is_revoked_at_once(visitor, tenant, path, screen):
     await press(page, "Rotate secret")
     await expect(page.locator("[data-copy=secret]")).to_be_visible()
     await expect(page.locator("main time")).to_have_count(0)  # The end of an overlap.
+
+
+@pytest.mark.slow
+async def test_recovery_offers_to_skip_the_count_only_with_a_period(visitor):
+    _, page = await visitor.open_page("/console/recoveries")
+    buttons = page.locator("form.recover").get_by_role("button")
+    recover = page.get_by_role("button", name="Recover", exact=True)
+    await expect(buttons).to_have_count(1)
+    await expect(recover).to_have_count(0)
+    await page.get_by_label("Period").select_option("24")
+    await expect(buttons).to_have_count(2)
+    await expect(recover).to_be_visible()
