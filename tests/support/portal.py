@@ -46,7 +46,7 @@ class Portal:
         new["restrict_customer_keys"] = False  # Tests use the customer's key to set options beyond the portal's caps.
         tenant = operator.call("POST", "/v1/tenants", new)["id"]
         key = operator.call("POST", "/v1/keys", {"name": "backend", "scopes": ["admin"], "tenant": tenant})
-        api = replace(relay, admin=key["secret"])
+        api = replace(relay, admin=key["secret"], schemas=[])
         ada = api.call("POST", "/v1/tenants", {"name": customer_name, "uid": "ada"})["id"]
         key = operator.call("POST", "/v1/keys", {"name": "ada", "scopes": ["admin"], "tenant": ada})
         return cls(api, f"/portal/{tenant}", replace(relay, admin=key["secret"], endpoints={}, receipts={}))
