@@ -8,6 +8,9 @@ from relay.cli.main import relay
 from relay.cli.output.suggestions import repeat_in
 from relay_client.__main__ import _parser
 
+# Click keeps the help option that a command's first context gives it, so other tests would see the wrong one.
+SETTINGS = relay.context_settings
+
 
 def commands(command):
     yield command
@@ -23,7 +26,7 @@ def test_every_command_rejects_a_second_value():
             if isinstance(option, click.Option) and not (option.is_flag or option.multiple):
                 arguments = [option.opts[0], *["a"] * option.nargs, option.opts[-1], *["b"] * option.nargs]
                 with pytest.raises(click.UsageError, match="2 times"):
-                    command.make_context(command.name, arguments)
+                    command.make_context(command.name, arguments, **SETTINGS)
                 checked.add((command.name, option.opts[0]))
     assert ("apply", "--channel") in checked
 
@@ -52,7 +55,7 @@ def test_the_tenant_has_one_value_before_and_after_the_command():
 @pytest.mark.parametrize("typed", [[], ["--tenant", "a"], ["--tenant=a"], ["--customer", "a"]])
 def test_a_command_that_is_repeated_in_another_tenant_names_only_that_one(typed):
     command = relay.load_command("endpoints").load_command("list")
-    with command.make_context("list", [*typed, "--", "--tenant"], resilient_parsing=True):
+    with command.make_context("list", [*typed, "--", "--tenant"], resilient_parsing=True, **SETTINGS):
         assert repeat_in("b") == "list --tenant b -- --tenant"
 
 
