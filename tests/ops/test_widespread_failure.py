@@ -83,7 +83,8 @@ async def assert_outage_is_shown(installation, gateway, client):
 
     overview = overview_text(gateway, installation.environment["RELAY_API_KEY"])
     assert overview.startswith("critical 35 of 35 ")
-    assert all(each in overview for each in ("tls_certificate", f"Waiting {PENDING} ", f"Dead letters {DEAD} "))
+    for shown in ("TLS certificate", f"Waiting {PENDING} ", f"Dead letters {DEAD} "):
+        assert shown in overview
     assert "critical: 35 of 35 " in installation.run("top", "--text", "--every", "0.2", "--metrics", gateway.url).stdout
     assert_doctor_names_the_cause(installation)
     endpoints = client.get("/v1/endpoints?tenant=*").json()["data"]

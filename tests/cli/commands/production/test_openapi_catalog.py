@@ -240,7 +240,7 @@ def test_internal_webhook_is_hidden_and_notes_fail_no_gate(shell):
     document["webhooks"]["x-sdk-exclude"] = True
     done = shell.run("apply", "-", "--json", stdin=json.dumps(document).encode())
     assert json.loads(done.stdout)["warnings"] == []
-    for name in (b"x-internal", b"`enum`: risk.scored", b"margin", b"/ref", b"x-sdk-exclude"):
+    for name in (b"x-internal", b"schema: risk.scored", b"margin", b"/ref", b"x-sdk-exclude"):
         assert name in done.stderr
     assert "risk" not in json.dumps(shell.run_json("event-types", "export"))
 
