@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from setuptools import setup
 from setuptools.command.build_py import build_py
 
-OPS = Path("relay/admin/ops")
+OPS = Path("relay/operations/ops")
 CLI = Path("relay/cli")
 
 

@@ -21,10 +21,10 @@ from benchmarks.search_index import wait_for_index
 from benchmarks.seed import activity, history, month, orders
 from benchmarks.seed.customers import ORGANIZATION, add_customers, as_customer, move_endpoints
 from benchmarks.traffic import Traffic, arrival_times
-from relay.admin.doctor.findings import NO_RESPONSE, NOT_CHECKED
 from relay.app.wiring.notices import notice_stores
 from relay.app.wiring.runtime import system_runtime
 from relay.extras.notices.notifier import Notifier
+from relay.operations.doctor.findings import NO_RESPONSE, NOT_CHECKED
 from relay.store.db.errors import TIMED_OUT, UNAVAILABLE
 from relay.store.disk.forecast import DiskForecast
 from relay.store.maintenance.retention import DEFAULT_RETENTION

@@ -12,10 +12,10 @@ import json
 import sys
 from functools import partial
 
-from relay.admin.database import existing_database
 from relay.app.installation import Installation, database_errors, find_installation
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.command_errors import CommandFailed
+from relay.operations.database import existing_database
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.settings.conninfo import parse_conninfo

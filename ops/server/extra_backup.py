@@ -8,12 +8,12 @@ import sys
 from functools import partial
 from pathlib import Path
 
-from relay.admin.backup.dump import Dump, describe_obstacles, file_errors
-from relay.admin.backup.files import STALL_SECONDS, Headroom
-from relay.admin.backup.programs import configured_program
 from relay.app.installation import find_installation
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.command_errors import CommandFailed
+from relay.operations.backup.dump import Dump, describe_obstacles, file_errors
+from relay.operations.backup.files import STALL_SECONDS, Headroom
+from relay.operations.backup.programs import configured_program
 from relay.process.errors import CannotRun
 
 

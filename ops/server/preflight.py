@@ -8,7 +8,6 @@ import sys
 from contextlib import suppress
 from functools import partial
 
-from relay.admin.database import count_replicas
 from relay.app.connections import check_connections, embedded_max_connections, total_connections
 from relay.app.installation import check_pooler, check_quorum, database_errors, find_installation, open_vault
 from relay.app.up import check_replicas
@@ -16,6 +15,7 @@ from relay.app.wiring.sender import private_cas
 from relay.cli.commands.get_started.up import DEFAULTS
 from relay.cli.input.settings import ALL, read_settings, startup_errors
 from relay.command_errors import CommandFailed
+from relay.operations.database import count_replicas
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.backup.objects import find_dump_scope

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.web.problems import ERRORS
+from relay.web.errors import ERRORS
 
 
 def reference() -> str:

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from relay.admin.database import describe_database
+from relay.operations.database import describe_database
 from relay.settings import read
 from relay.settings.conninfo import split
 from tests.embedded.conftest import temp_data_dir

@@ -27,7 +27,7 @@ SERVER_COMMANDS = {
 
 ALLOWED_LATE_IMPORTS = {
     # `keys create --local` writes to the database.
-    ("relay.cli.commands.resources.keys", "relay.admin.local_key"),
+    ("relay.cli.commands.resources.keys", "relay.operations.local_key"),
     # `apply` needs the request models for a variable that is not text.
     ("relay.extras.config_files.parsing.variables", "relay.extras.config_files.parsing.field_types"),
     # The MCP SDK needs pydantic and starlette.

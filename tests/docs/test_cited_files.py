@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.admin.ops import write_ops_files
+from relay.operations.ops import write_ops_files
 from tests.docs.tree import ROOT, SOURCE, project_files
 from tests.support.servers.prometheus import alerts
 

@@ -2,7 +2,7 @@
 
 import re
 
-from relay.web.problems import ERRORS
+from relay.web.errors import ERRORS
 from scripts.generate_docs import COMMAND, ERROR_CODES
 
 

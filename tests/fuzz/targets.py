@@ -45,7 +45,7 @@ from relay.transports.http.request import mask_location
 from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
 from relay.transports.pubsub.driver import parse_topic
 from relay.transports.pubsub.publish import read_publish
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from relay.web.source_types import read_source_type
 
 NOW = datetime(2026, 11, 30, tzinfo=UTC)

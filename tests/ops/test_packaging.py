@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-from relay.admin.ops import write_ops_files
 from relay.gateway.api.openapi.packaged import DOCUMENT_FILE
+from relay.operations.ops import write_ops_files
 from tests.docs.tree import ROOT
 from tests.support.packaging import create_repository, unpack_zip_archive
 
@@ -62,7 +62,7 @@ def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_p
     result = python("-m", "relay", "admin", "outbox", "schema", cwd=installed)
     assert (result.returncode, "relay_enqueue" in result.stdout) == (0, True), result.stderr
 
-    shutil.rmtree(installed / "relay/admin/ops/files/systemd")
+    shutil.rmtree(installed / "relay/operations/ops/files/systemd")
     result = python("-m", "relay", "admin", "ops-files", "incomplete", cwd=installed)
     assert (result.returncode, "systemd" in result.stderr, "Traceback" in result.stderr) == (1, True, False)
     assert not (installed / "incomplete").exists()

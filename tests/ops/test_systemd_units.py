@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from relay.admin.backup.schedule import STOP_SECONDS
 from relay.embedded.timing import DEFAULT_TIMING
+from relay.operations.backup.schedule import STOP_SECONDS
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.worker import MAX_OPEN_FILES
 from relay.process.worker_pool import KILL_TIMEOUT_SECONDS

@@ -18,7 +18,7 @@ from relay.sandbox import pool
 from relay.sandbox import worker as worker_module
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
 from relay.sandbox.workers import WorkerLimits
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from tests.support.installation import eventually
 from tests.support.processes import environment_of
 

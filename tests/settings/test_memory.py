@@ -4,12 +4,12 @@ import json
 
 import pytest
 
-from relay.admin.doctor.findings import warning
-from relay.admin.doctor.machine import diagnose_settings
-from relay.admin.doctor.running import merge_settings
 from relay.app.dispatcher import log_http_pool, send_limits
 from relay.app.wiring.service_settings import published_settings
 from relay.cli.main import main
+from relay.operations.doctor.findings import warning
+from relay.operations.doctor.machine import diagnose_settings
+from relay.operations.doctor.running import merge_settings
 from relay.portability import resources
 from relay.settings import memory, memory_warnings, read
 

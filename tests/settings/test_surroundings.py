@@ -2,11 +2,11 @@
 
 import pytest
 
-from relay.admin.doctor.findings import warning
-from relay.admin.doctor.machine import diagnose_settings
 from relay.cli.input.settings import CLIENT, DATABASE, read_settings
 from relay.cli.main import main
 from relay.command_errors import CommandFailed
+from relay.operations.doctor.findings import warning
+from relay.operations.doctor.machine import diagnose_settings
 from relay.settings import SettingsError, read
 from relay.settings.definitions import setting_definitions
 from relay.settings.loader import variable_warnings, without_unused

@@ -29,12 +29,12 @@ from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Appended, IdempotencyKey, Journal, NewEvent, Versions
 from relay.store.queue.claims import Claim
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import ClaimAllowance
 from relay.store.queue.outcomes import RecordResult
+from relay.store.receipts.receipts import ReceiptReader
 from tests.support.claiming import claim_due
 
 TENANT = "acct_default"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from relay.admin.verify import Verifier
+from relay.operations.verify import Verifier
 from relay.store.db.database import Database
 from relay.store.journal.verify import JournalVerifier
 

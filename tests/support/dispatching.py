@@ -42,13 +42,13 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.history.receipts import DeliveryView, ReceiptReader, ReceiptView
 from relay.store.journal.append import Journal, NewEvent
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
+from relay.store.receipts.receipts import DeliveryView, ReceiptReader, ReceiptView
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id

@@ -10,7 +10,7 @@ from starlette.types import Message, Receive
 
 from relay.web import bodies
 from relay.web.bodies import BodyBudget, BodyReader, Disconnected, RequestBody, send_response
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 
 LIMIT = 10

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.json_bodies import decode_json, json_content_type_error
-from relay.web.problems import ErrorCode, ProblemError
 
 
 @pytest.mark.parametrize(

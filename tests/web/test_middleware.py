@@ -9,8 +9,8 @@ from starlette.responses import PlainTextResponse
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.web.bodies import Disconnected, RequestBody
+from relay.web.errors import ErrorCode, reject
 from relay.web.middleware import ErrorMiddleware, route_by_path
-from relay.web.problems import ErrorCode, reject
 from tests.support.asgi import call
 
 

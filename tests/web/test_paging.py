@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.paging import BY_ID, Paginator
-from relay.web.problems import ErrorCode, ProblemError
 
 ENDPOINTS = Paginator("endpoints", BY_ID)
 

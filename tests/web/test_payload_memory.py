@@ -7,8 +7,8 @@ import pytest
 from relay.store.db.errors import PayloadMemoryFull
 from relay.store.journal import payload_memory
 from relay.store.journal.payload_memory import LARGE_BYTES, PayloadMemory, Reservation
+from relay.web.errors import ErrorCode
 from relay.web.outages import outage_problem
-from relay.web.problems import ErrorCode
 from tests.support.raw_http import request
 from tests.web.server.serving import host_and_port, served
 

@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 import httpx
 
 from relay.command_errors import WRONG_USAGE, CommandFailed
-from relay.domain.causes import causes
+from relay.domain.exception_chains import causes
 from relay.portability.tls import client_context
 from relay.settings.files import normalized_pem
 

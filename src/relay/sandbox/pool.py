@@ -43,7 +43,7 @@ from relay.sandbox.workers import (
 from relay.store.db.errors import PayloadMemoryFull
 from relay.store.journal import payload_memory
 from relay.web.bodies import BodyBudget
-from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
+from relay.web.errors import ErrorCode, FieldError, Problem, ProblemError
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
 

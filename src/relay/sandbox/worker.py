@@ -26,7 +26,7 @@ from relay.sandbox.json_schema import (
     parse_json,
     validation_errors,
 )
-from relay.web.problems import FieldError
+from relay.web.errors import FieldError
 
 COMPILE_CPU_SECONDS = 1.0
 """CPU time limit for checking and compiling a schema."""

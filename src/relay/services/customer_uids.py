@@ -11,7 +11,7 @@ from typing import Annotated, Any
 from pydantic import BaseModel, Field
 
 from relay.services.context import Client, store_errors
-from relay.store.history.lookup import Lookup
+from relay.store.receipts.lookup import Lookup
 
 _OPTS_IN = object()
 

@@ -14,8 +14,8 @@ from uuid import UUID
 from relay.domain import ids
 from relay.services.context import Client, store_errors
 from relay.store.db.pool import borrowing_for
-from relay.store.history.listing import HistoryReader
-from relay.web.problems import Problem
+from relay.store.receipts.listing import HistoryReader
+from relay.web.errors import Problem
 
 _PREFIXES = (
     ids.RECEIPT,

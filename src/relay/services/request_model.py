@@ -18,7 +18,7 @@ from typing import Any, cast
 from pydantic import BaseModel, BeforeValidator, GetCoreSchemaHandler, ValidationError, model_validator
 from pydantic_core import CoreSchema, PydanticKnownError, core_schema
 
-from relay.web.problems import MAX_FIELD_ERRORS
+from relay.web.errors import MAX_FIELD_ERRORS
 
 SLICE_LENGTH = 1_000
 

@@ -12,15 +12,15 @@ from relay.domain.auth.references import ALL_TENANTS, names_tenant
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.svix import ids as svix_ids
+from relay.services.auth.tenants import visible_tenant
 from relay.services.context import Client, Context, query
-from relay.services.credentials.tenants import visible_tenant
 from relay.services.parsing import bad_filter, uuid_in
 from relay.services.receipts.models import ReceiptPage, ReceiptShown, SearchMatch
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import HistoryReader
-from relay.store.history.lookup import EndpointNames, Located, TenantLabel
+from relay.store.receipts.listing import HistoryReader
+from relay.store.receipts.lookup import EndpointNames, Located, TenantLabel
 
 MAX_MATCHES = 20
 """Maximum number of matches of each kind."""

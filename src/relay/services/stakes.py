@@ -8,10 +8,11 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.services import erasure, event_types
+from relay.services import erasure
+from relay.services.auth import keys, tenants
+from relay.services.auth.tenant_models import TenantChange
+from relay.services.catalog import event_types
 from relay.services.context import Client, Context, query
-from relay.services.credentials import keys, tenants
-from relay.services.credentials.tenant_models import TenantChange
 from relay.services.dead_letters.dismissal import EventsToDismiss, get_dismissal_stakes
 from relay.services.endpoints.models import EndpointChange
 from relay.services.endpoints.secrets.models import SecretGiven

@@ -14,7 +14,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 _MEDIA_TYPES = {"css": "text/css", "js": "text/javascript", "svg": "image/svg+xml", "woff2": "font/woff2"}
 _CACHE_FOREVER = "public, max-age=31536000, immutable"

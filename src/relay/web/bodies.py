@@ -18,7 +18,7 @@ from starlette.types import Message, Receive, Scope, Send
 from relay.domain import fair_share
 from relay.portability.resources import buffer_limit
 from relay.web.anonymous import ACCOUNT, ConnectionMemoryAccount
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.errors import ErrorCode, ProblemError, reject
 from relay.web.responses import HttpResponse
 
 READ_SECONDS = 30.0

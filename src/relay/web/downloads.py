@@ -17,8 +17,8 @@ from starlette.types import Receive, Scope, Send
 
 from relay.store.db.errors import StoreUnavailable
 from relay.web.bodies import ABORT_RESPONSE
+from relay.web.errors import ProblemError
 from relay.web.head import is_head
-from relay.web.problems import ProblemError
 
 logger = logging.getLogger(__name__)
 

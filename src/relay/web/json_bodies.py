@@ -13,7 +13,7 @@ import msgspec
 
 from relay.domain.events.nesting import MAX_DEPTH, is_too_deep
 from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 MAX_CONTENT_TYPE_LENGTH = 255
 

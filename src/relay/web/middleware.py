@@ -13,7 +13,7 @@ from starlette.responses import RedirectResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from relay.web.bodies import Disconnected, RequestBody, send_response
-from relay.web.problems import INTERNAL_ERROR, ProblemError
+from relay.web.errors import INTERNAL_ERROR, ProblemError
 from relay.web.version import version_headers
 
 logger = logging.getLogger(__name__)

@@ -10,7 +10,7 @@ from relay.store.db.errors import (
     TooManyConnections,
     TooManySearches,
 )
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 
 
 def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Problem:

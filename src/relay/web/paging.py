@@ -17,7 +17,7 @@ from uuid import UUID
 import msgspec
 
 from relay.domain import ids
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 DEFAULT_LIMIT = 50
 MAX_LIMIT = 100

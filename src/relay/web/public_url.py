@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from starlette.datastructures import URL, Headers, MutableHeaders
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from relay.web import problems
+from relay.web import errors
 from relay.web.bodies import WHOLE_RESPONSE
 
 _SCOPE_KEY = "relay.public_url"
@@ -132,7 +132,7 @@ class _PublicSender:
 
         The media type alone is not enough, because a stored payload can have any media type and must never change.
         """
-        if (status >= 400 and media_type == problems.MEDIA_TYPE) or self._path in _BATCHES:
+        if (status >= 400 and media_type == errors.MEDIA_TYPE) or self._path in _BATCHES:
             return _IN_PROBLEM
         is_page = self._path.startswith(_PAGES) and media_type.startswith((b"text/html", b"text/event-stream"))
         return _IN_MARKUP if is_page else None

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 from types import MappingProxyType
 
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 _MAX_ECHOED_LENGTH = 40
 _MAX_ECHOED_NAMES = 5

@@ -14,8 +14,8 @@ from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.type_from import TypeFrom, TypeHeader
 from relay.domain.events.unicode import allow_lone_surrogates
+from relay.web.errors import ErrorCode, reject
 from relay.web.json_bodies import decode_json, decode_string
-from relay.web.problems import ErrorCode, reject
 
 _open = allow_lone_surrogates(open_container)
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection
 from difflib import get_close_matches
 
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 PREFIXES = (b"relay-", b"relay_", b"x-relay-tenant")
 

@@ -21,7 +21,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.signals import SignalStore
+from relay.store.signals.signals import SignalStore
 from tests.support.attempt_facts import ref
 from tests.support.deliveries import new_id
 from tests.support.runtime import EventRecorder, real_runtime

@@ -14,9 +14,9 @@ from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.telemetry.events import Loop
 from relay.domain.telemetry.maintenance import QueueMeasured
 from relay.store.db.database import Database
-from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, REPORTER_IDLE_TIMEOUT_SECONDS, HealthStore
 from relay.store.queue.deliveries import Queue
+from relay.store.signals.signals import SignalStore
 from tests.support.runtime import EventRecorder, real_runtime
 
 

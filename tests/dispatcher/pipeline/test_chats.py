@@ -20,7 +20,7 @@ from relay.domain.telemetry.events import (
     EndpointThrottled,
     RetriesScheduled,
 )
-from relay.store.history.statuses import EventStatuses
+from relay.store.receipts.statuses import EventStatuses
 from relay.transports.interface import Platforms
 from tests.dispatcher.redriving import request_redrive, until_attempts
 from tests.support.chats import (

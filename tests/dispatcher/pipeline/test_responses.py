@@ -23,7 +23,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import AttemptsRecorded, ReceiptsClosed
 from relay.net import SendLimits
 from relay.net.limits import ResolverLimits
-from relay.store.history.receipts import AttemptView, DeliveryView
+from relay.store.receipts.receipts import AttemptView, DeliveryView
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, DispatchHarness
 from tests.support.servers.manual_receiver import ManualReceiver

@@ -10,7 +10,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.extras.config_files.services.writing import MAX_ATOMIC_CHANGES
-from relay.services.credentials.tenant_models import TenantChange
+from relay.services.auth.tenant_models import TenantChange
 from relay.services.endpoints.models import EndpointNew
 from tests.extras.config_files.applying import ENDPOINTS, SECRET, URL, apply, export, wait_until_blocked
 from tests.services.resending.replays import replay

@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 from tests.services.sources.management import authenticate
 
 URL = "https://example.com/hooks"

@@ -23,7 +23,7 @@ from relay.extras.console.deps import BulkLimits
 from relay.extras.console.sessions import COOKIE
 from relay.services.receipts.models import ReceiptDetail
 from relay.store.auth.sessions import Sessions
-from relay.store.history.statuses import EventStatuses
+from relay.store.receipts.statuses import EventStatuses
 from relay.store.replication.quorum import fetch_replication_status
 from relay.web.middleware import mount
 from tests.gateway.api.harness import Harness

@@ -11,7 +11,7 @@ from starlette.responses import StreamingResponse
 
 from relay.extras.console.feeds import DATABASE_DOWN, FeedLimits, Feeds, ServerSentEvent
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.errors import ErrorCode, ProblemError, reject
 from tests.gateway.api.harness import DEADLINE
 from tests.support.runtime import real_runtime
 

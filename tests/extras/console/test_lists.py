@@ -8,7 +8,7 @@ from starlette.datastructures import QueryParams
 from relay.extras.console.lists import MAX_CURSORS, ListRequest, filter_errors, to_rfc3339
 from relay.services.parsing import bad_filter
 from relay.services.receipts.service import ReceiptQuery
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.errors import ErrorCode, ProblemError, reject
 
 FIELDS = ("type", "since")
 

@@ -4,9 +4,9 @@ from datetime import timedelta
 
 import pytest
 
-from relay.admin.doctor.notices import diagnose_emails
 from relay.domain.notices.changes import CUSTOMER_LIMIT, TEAM_LIMIT
 from relay.domain.telemetry.events import EmailNotSent
+from relay.operations.doctor.notices import diagnose_emails
 from relay.store.erasure.customers import DeletionSteps
 from tests.extras.notices.email_scene import HOUR, Scene, scene
 from tests.services.customers.access import portal_headers

@@ -9,7 +9,7 @@ import pytest
 
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
 from relay.extras.portal.services.sessions import load_portal, portal_client, redeem_code
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing
 

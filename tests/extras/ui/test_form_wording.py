@@ -14,7 +14,7 @@ from relay.extras.ui.outcomes import Outcome, read_flash, with_outcomes
 from relay.services.endpoints.models import EndpointChange
 from relay.services.parsing import invalid_field, parse_body, parse_filter
 from relay.services.receipts.service import ReceiptQuery
-from relay.web.problems import FieldError, ProblemError
+from relay.web.errors import FieldError, ProblemError
 from relay.wording.stakes import Count
 
 

@@ -45,18 +45,18 @@ from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.history.export import ExportReader
-from relay.store.history.receipts import ReceiptReader
-from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.receipts.export import ExportReader
+from relay.store.receipts.receipts import ReceiptReader
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import QuorumBarrier
 from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
+from relay.store.signals.signals import SignalStore
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore
 from relay.transports.interface import Platforms

@@ -15,10 +15,10 @@ from relay.extras.svix.api.resources.authentication import AppPortalAccessIn
 from relay.gateway.ingest.parsing.batch import parse_batch
 from relay.gateway.ingest.routes.batch import BYTES_PER_TURN, read_cloudevents
 from relay.sandbox.json_schema import MAX_EXPLAINED_SCHEMA_BYTES, SchemaCompileError, check_draft_7
-from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, TenantChange
+from relay.services.auth.tenant_models import MAX_METADATA_BYTES, TenantChange
 from relay.services.endpoints.models import EndpointNew
 from relay.services.request_model import SLICE_LENGTH
-from relay.web.problems import MAX_FIELD_ERRORS
+from relay.web.errors import MAX_FIELD_ERRORS
 from tests.support.request_models import body_with, collections_of, request_models
 
 MANY = 140_000

@@ -12,14 +12,14 @@ from relay.domain.auth.credentials import Scope
 from relay.extras.config_files.services.service import apply_config
 from relay.services import Client, ingest
 from relay.services.audit import AuditQuery, list_audit
+from relay.services.catalog.schemas import put_schema
 from relay.services.context import UseCase
 from relay.services.endpoints.models import EndpointNew
 from relay.services.endpoints.service import create_endpoint
 from relay.services.parsing import parse_body
 from relay.services.publisher import NewEvent
-from relay.services.schemas import put_schema
 from relay.web.auth.caller import ANONYMOUS
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from tests.gateway.api.harness import MAX_BODY_BYTES, URL
 
 

@@ -10,7 +10,7 @@ import pytest
 from relay.services.signals.cache import SignalsCache
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.signals import SignalsSnapshot, SignalStore
+from relay.store.signals.signals import SignalsSnapshot, SignalStore
 from tests.gateway.api.harness import Harness
 from tests.support.runtime import real_runtime
 

@@ -35,9 +35,9 @@ from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
-from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Journal
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.receipts.receipts import ReceiptReader
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.sources.rejections import RejectionStore
 from relay.store.sources.sources import SourceStore

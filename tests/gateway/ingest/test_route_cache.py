@@ -10,7 +10,7 @@ import pytest
 from relay.domain import ids
 from relay.services.publisher import NewEvent
 from relay.web.auth.caller import ANONYMOUS
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from tests.gateway.ingest.harness import TENANT, Harness, event
 
 

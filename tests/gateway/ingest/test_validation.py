@@ -16,10 +16,10 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.gateway.ingest.validation import UNUSABLE
 from relay.sandbox.pool import AcceptedSchema, ValidatorPool, validator_pool
 from relay.sandbox.worker import INVALID_JSON
+from relay.services.catalog.schema_selection import BEYOND_BOUNDS
 from relay.services.publisher import NewEvent
-from relay.services.schema_selection import BEYOND_BOUNDS
 from relay.web.auth.caller import ANONYMOUS
-from relay.web.problems import FieldError
+from relay.web.errors import FieldError
 from tests.gateway.ingest.harness import JSON, POOL_OPTIONS, TENANT, VALIDATOR_LIMITS, Harness, element, event
 from tests.support.asgi import Reply
 from tests.support.credentials import set_strict_schemas

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 
 import asyncpg
 
-from relay.admin.backup.schedule import Schedule
+from relay.operations.backup.schedule import Schedule
 from relay.settings import read
 from tests.support.installation import post
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from relay.services.schemas import MAX_SCHEMA_BYTES
+from relay.services.catalog.schemas import MAX_SCHEMA_BYTES
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from tests.gateway.api.harness import JSON, Harness
 from tests.support.asgi import Reply, call

@@ -10,8 +10,8 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.auth.small_organizations import MAX_CUSTOMERS
 from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import scan_page
-from relay.store.history.all_tenants import AllTenantsScan
-from relay.store.history.listing import NEWEST, OLDEST
+from relay.store.receipts.all_tenants import AllTenantsScan
+from relay.store.receipts.listing import NEWEST, OLDEST
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 

@@ -6,7 +6,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.store.history.lookup import Lookup
+from relay.store.receipts.lookup import Lookup
 from tests.gateway.api.harness import JSON
 from tests.services.customers.operations import OPERATIONS, filled, id_pattern, path_of, send
 from tests.support.asgi import call

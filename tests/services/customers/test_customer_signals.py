@@ -10,10 +10,10 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.store.db import statements
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.customer_totals import ROUND_SECONDS, CustomerTotalsRecorder
-from relay.store.history.signals import SignalStore
-from relay.store.history.workload import read_busy_workload
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.signals.customer_totals import ROUND_SECONDS, CustomerTotalsRecorder
+from relay.store.signals.signals import SignalStore
+from relay.store.signals.workload import read_busy_workload
 from relay.store.stats.activity import read_customer_activity
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.customers.signals import fail_all, make_large
@@ -205,7 +205,7 @@ async def test_stored_depth_counts_a_backlog_that_moves_between_customers(harnes
 
     await queue_for("ada")
     await make_large(harness, organization)
-    monkeypatch.setattr("relay.store.history.customer_totals.read_busy_workload", move_and_read)
+    monkeypatch.setattr("relay.store.signals.customer_totals.read_busy_workload", move_and_read)
     await report(harness)
     assert (await totals(harness, organization)).workload.depth.pending == 1
 

@@ -218,5 +218,5 @@ def test_every_module_that_reads_payloads_withholds_them():
     }
     assert readers > UNREACHABLE_FOR_CUSTOMERS
     for reader in readers - UNREACHABLE_FOR_CUSTOMERS:
-        module = "history/receipts" if reader == "journal/append" else reader  # That module runs its reads.
+        module = "receipts/receipts" if reader == "journal/append" else reader  # That module runs its reads.
         assert "find_withheld(" in (store / f"{module}.py").read_text(), reader

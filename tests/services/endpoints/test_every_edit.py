@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from relay.domain import ids
-from relay.services.credentials.tenant_models import TenantChange
+from relay.services.auth.tenant_models import TenantChange
 from relay.services.endpoints.models import EndpointChange
 from relay.services.sources.models import SourceChange
 from relay.store.endpoints import excluded

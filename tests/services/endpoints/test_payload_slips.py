@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from relay.services.auth.tenants import find_tenant
 from relay.services.context import Client, query
-from relay.services.credentials.tenants import find_tenant
 from relay.services.endpoints.default_channels import missing_channel_warnings
 from relay.web.auth.caller import ANONYMOUS
 from relay.wording.impact import findings, is_harmful

@@ -2,10 +2,10 @@
 
 import pytest
 
-from relay.admin.doctor import Level
-from relay.admin.doctor.receivers import diagnose_receivers
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.operations.doctor import Level
+from relay.operations.doctor.receivers import diagnose_receivers
 from relay.settings import read
 from tests.gateway.api.harness import ENDPOINTS, URL, attempt_record
 from tests.services.endpoints.editing import change

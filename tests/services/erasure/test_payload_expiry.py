@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-from relay.admin.doctor.backlog import diagnose_backlog
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.operations.doctor.backlog import diagnose_backlog
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import DEFAULT_RETENTION
 from tests.gateway.api.harness import DEADLINE

@@ -5,7 +5,7 @@ import pytest
 from relay.domain import ids
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.turns import PreviewTurns
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.wording.impact import findings
 from tests.extras.notices.samples import make_notice
 from tests.gateway.api.harness import ENDPOINTS

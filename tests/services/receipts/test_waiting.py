@@ -17,8 +17,8 @@ from relay.gateway.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.services.waiting import Watcher
 from relay.store.db.database import Database
 from relay.store.db.pool import borrowing_for
-from relay.store.history.receipts import ReceiptReader
-from relay.web.problems import ProblemError
+from relay.store.receipts.receipts import ReceiptReader
+from relay.web.errors import ProblemError
 from tests.gateway.api.harness import DEADLINE, Harness, new_id
 from tests.support.asgi import served
 from tests.support.runtime import real_runtime

@@ -5,10 +5,10 @@ from contextlib import contextmanager
 
 import httpx
 
-from relay.admin.doctor.deliveries import diagnose_deliveries
-from relay.admin.doctor.documents import Documents, over_http
-from relay.admin.doctor.in_process import InProcessDocuments
 from relay.api_client import ApiClient
+from relay.operations.doctor.deliveries import diagnose_deliveries
+from relay.operations.doctor.documents import Documents, over_http
+from relay.operations.doctor.in_process import InProcessDocuments
 from relay.settings import read
 
 

@@ -7,9 +7,9 @@ from datetime import timedelta
 import httpx
 import pytest
 
-from relay.admin.doctor import deliveries, documents
-from relay.admin.doctor.in_process import InProcessDocuments
 from relay.domain.auth.tenants import TenantKind
+from relay.operations.doctor import deliveries, documents
+from relay.operations.doctor.in_process import InProcessDocuments
 from relay.settings import read
 from relay.web.version import VERSION_HEADERS
 from tests.gateway.api.harness import URL

@@ -5,10 +5,10 @@ from datetime import timedelta
 import httpx
 import pytest
 
-from relay.admin.doctor import Level
-from relay.admin.doctor.entries import arrange
-from relay.admin.doctor.findings import MAX_NAMED
-from relay.admin.doctor.receivers import diagnose_receivers
+from relay.operations.doctor import Level
+from relay.operations.doctor.entries import arrange
+from relay.operations.doctor.findings import MAX_NAMED
+from relay.operations.doctor.receivers import diagnose_receivers
 from relay.settings import read
 from relay.web.version import VERSION_HEADERS
 from tests.services.signals.doctor import doctor, levels, local_doctor

@@ -19,7 +19,7 @@ async def organization(harness, monkeypatch):
     """An organization with the customer `ada`, and more customers that have left than a list can name."""
     monkeypatch.setattr("relay.services.signals.service.PROBLEMS_SECONDS", 60)
     monkeypatch.setattr("relay.store.notices.summary.MAX_CUSTOMER_SUBJECTS", len(LEFT) - 1)
-    monkeypatch.setattr("relay.admin.doctor.problems.MAX_LISTED", len(LEFT) - 1)
+    monkeypatch.setattr("relay.operations.doctor.problems.MAX_LISTED", len(LEFT) - 1)
     created = await create_organization(harness, uids=("ada", *LEFT))
     for customer in LEFT:
         created.act_in(customer)

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from relay.admin.doctor.sources import diagnose_secret_copies
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.operations.doctor.sources import diagnose_secret_copies
 from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from relay.store.upgrade.links import link_endpoints
 from tests.gateway.api.harness import ENDPOINTS, JSON, URL

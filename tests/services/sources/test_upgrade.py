@@ -6,10 +6,10 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.admin.reencryption import reencrypt
 from relay.app.installation import check_ready, find_installation
 from relay.app.migration import upgrade_database
 from relay.domain.filters.pattern import MAX_CONDITIONS
+from relay.operations.reencryption import reencrypt
 from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.encryption.keys import register_keys

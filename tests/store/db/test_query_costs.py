@@ -26,9 +26,9 @@ from relay.store.db.database import Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.db.paging import WINDOWS
 from relay.store.dead_letters.listing import DeadLetters
-from relay.store.history.listing import NEWEST, HistoryReader
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
 from relay.store.queue.scans import FIRST_ENDPOINT
+from relay.store.receipts.listing import NEWEST, HistoryReader
 from tests.store import bulk
 from tests.store.db.sessions import ProfiledSession, profiled_session
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id

@@ -23,8 +23,8 @@ from relay.store.dead_letters.redrive import (
     RedriveTransaction,
 )
 from relay.store.dead_letters.requeue import RedriveEffect
-from relay.store.history.listing import HistoryReader
-from relay.store.history.receipts import DeliveryView, ReceiptView
+from relay.store.receipts.listing import HistoryReader
+from relay.store.receipts.receipts import DeliveryView, ReceiptView
 from relay.store.request_keys.outcomes import StoredResponse
 from tests.store.dead_letters.redriving import DONE, redrive_receipt
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type

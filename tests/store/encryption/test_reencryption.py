@@ -9,10 +9,10 @@ from uuid import UUID
 
 import pytest
 
-from relay.admin.reencryption import ReencryptionResult
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Transformation
 from relay.domain.transformations.script import Script
+from relay.operations.reencryption import ReencryptionResult
 from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys, register_keys, registered_keys

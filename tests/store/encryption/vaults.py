@@ -1,6 +1,6 @@
 """Vaults with an old and a new key, and a re-encryption between them."""
 
-from relay.admin.reencryption import ReencryptionResult, Reencryptor
+from relay.operations.reencryption import ReencryptionResult, Reencryptor
 from relay.store.db.database import Database
 from relay.store.encryption.keys import MissingKeys, register_keys
 from relay.store.encryption.reencryption import Reencryption

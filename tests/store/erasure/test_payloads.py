@@ -10,7 +10,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.events.subject import subject_digest
 from relay.store.dead_letters.redrive import NotRedrivable
 from relay.store.erasure.payloads import ErasureSteps, ErasureStore, EventIsUnfinished
-from relay.store.history.receipts import Payload
+from relay.store.receipts.receipts import Payload
 from tests.store.erasure.subjects import ADA, about
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
 from tests.store.verification import (

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import HistoryReader
 from relay.store.journal.append import AppendResult
+from relay.store.receipts.listing import HistoryReader
 from tests.store.harness import TENANT, event, idempotency_key
 
 

@@ -6,9 +6,9 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from relay.store.history.customer_totals import CustomerTotalsRecorder, read_customer_totals
 from relay.store.maintenance.health import DEFAULT_DEADLINES, QueueReporter
 from relay.store.notices.problems import ProblemStore
+from relay.store.signals.customer_totals import CustomerTotalsRecorder, read_customer_totals
 from relay.store.stats.delivery_counts import CountedPeriod, DeliveryCountStore
 from tests.store import bulk
 from tests.store.harness import TENANT, single_connection

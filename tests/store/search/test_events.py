@@ -14,8 +14,8 @@ from relay.domain.events.subject import subject_digest
 from relay.domain.search.words import INDEXED_BYTES
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import HistoryReader
 from relay.store.journal.payload_memory import LARGE_BYTES, turn
+from relay.store.receipts.listing import HistoryReader
 from relay.store.search.events import EventSearch, SearchLimits, SearchPosition
 from relay.store.search.matcher import Query
 from relay.web.outages import outage_problem

@@ -9,7 +9,7 @@ from relay.dispatcher.maintenance.indexer import build_block
 from relay.domain.search.words import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
 from relay.store.db.migrate import migrations
-from relay.store.history.listing import NEWEST, OLDEST
+from relay.store.receipts.listing import NEWEST, OLDEST
 from relay.store.search.entries import BlockWords, has_word, hash_word, owner_key
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
 from tests.store.harness import TENANT

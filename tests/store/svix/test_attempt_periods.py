@@ -11,7 +11,7 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.endpoints.health import EndpointHealthReader
-from relay.store.history.export import ExportReader
+from relay.store.receipts.export import ExportReader
 from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import FIRST_ID, LAST_ID, MessageStore, Selection
 from tests.store.harness import TENANT, attempt, event, new_id, with_type

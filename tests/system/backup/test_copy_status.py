@@ -5,8 +5,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from relay.admin.backup.schedule import Schedule
 from relay.app.installation import find_installation
+from relay.operations.backup.schedule import Schedule
 from relay.settings import read
 from relay.store.backup.status import BackupStore
 

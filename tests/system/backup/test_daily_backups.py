@@ -13,14 +13,14 @@ from pathlib import Path
 
 import pytest
 
-from relay.admin.backup.archive import Archive
-from relay.admin.backup.dump import Dump
-from relay.admin.backup.schedule import Schedule, daily_backups
-from relay.admin.doctor.backups import diagnose_backups
 from relay.app.installation import find_installation
 from relay.app.wiring.runtime import background_task, system_runtime
 from relay.domain.backups import next_file
 from relay.embedded.programs import find_programs
+from relay.operations.backup.archive import Archive
+from relay.operations.backup.dump import Dump
+from relay.operations.backup.schedule import Schedule, daily_backups
+from relay.operations.doctor.backups import diagnose_backups
 from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.backup.restores import record_restore

@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 import asyncpg
 import pytest
 
-from relay.admin.backup.archive import Archive
 from relay.embedded.programs import find_programs
+from relay.operations.backup.archive import Archive
 from relay.process.errors import CannotRun
 from relay.store.backup.restores import RestoreRejected, load_dump
 from relay.store.db import statements

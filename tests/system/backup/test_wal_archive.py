@@ -3,10 +3,10 @@
 import os
 from datetime import UTC, datetime
 
-from relay.admin.doctor.backups import diagnose_backups
 from relay.app.installation import ensure_keys, find_installation
 from relay.domain.backups import ARCHIVE_DELAY
 from relay.embedded.server import EmbeddedServer
+from relay.operations.doctor.backups import diagnose_backups
 from relay.settings import read
 from relay.store.backup.status import BackupStore
 from tests.support.installation import START_SECONDS, Installation, eventually

@@ -6,7 +6,6 @@ import subprocess
 import pytest
 import yaml
 
-from relay.admin.ops import write_ops_files
 from relay.app.wiring.routers import ROUTERS
 from relay.domain.auth.vendor_sources import INGEST_PATH
 from relay.extras.console import app as console
@@ -14,6 +13,7 @@ from relay.extras.portal import app as portal
 from relay.extras.svix import api as svix
 from relay.gateway.api.app import _with_routes
 from relay.gateway.api.lazy_route import built_routes
+from relay.operations.ops import write_ops_files
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from relay.settings import read

@@ -31,7 +31,7 @@ def test_every_package_is_built_with_its_contents(tmp_path):
 
     semantic = __version__.replace(".dev", "-dev.")
     expected = {
-        f"relay_webhooks-{__version__}-py3-none-any.whl": "relay/admin/ops/files/helm/relay/rules/journal.yml",
+        f"relay_webhooks-{__version__}-py3-none-any.whl": "relay/operations/ops/files/helm/relay/rules/journal.yml",
         f"relay_webhooks-{__version__}.tar.gz": "ops/helm/relay/Chart.yaml",
         f"relay_webhooks_client-{__version__}-py3-none-any.whl": "relay_client/py.typed",
         f"relay_webhooks_client-{__version__}.tar.gz": "src/relay_client/py.typed",

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from relay.admin.backup.schedule import Schedule
+from relay.operations.backup.schedule import Schedule
 from relay.settings import read
 from tests.support.installation import add_endpoint, api, eventually, post
 from tests.support.servers.pgbouncer import PgBouncer

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from relay.web.problems import ERRORS, ErrorCode
+from relay.web.errors import ERRORS, ErrorCode
 from tests.support.installation import Installation, Service
 from tests.support.payload_styles import MAX_PAYLOAD_BYTES
 from tests.support.raw_http import ConnectionClosed, RawConnection, Reply, request

@@ -18,7 +18,7 @@ from relay.settings import Settings
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.database import Database
-from relay.store.history.statuses import EventStatuses
+from relay.store.receipts.statuses import EventStatuses
 from relay.store.replication.quorum import fetch_replication_status
 from relay.web.auth.signature_reuse import SignatureReuseGuard
 from relay.web.lazy_app import LazyApp

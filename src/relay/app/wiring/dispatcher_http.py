@@ -13,7 +13,7 @@ from collections.abc import Callable
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from relay.web.bodies import RequestBody, send_response
-from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
+from relay.web.errors import INTERNAL_ERROR, ErrorCode, Problem
 from relay.web.responses import JSON, HttpResponse
 
 logger = logging.getLogger(__name__)

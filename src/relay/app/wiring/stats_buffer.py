@@ -33,7 +33,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.process.supervisor import supervise
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
+from relay.store.signals.signals import AGGREGATION_BATCH_SIZE, SignalStore
 
 FLUSH_INTERVAL_SECONDS = 10.0
 

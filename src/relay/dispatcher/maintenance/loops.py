@@ -29,8 +29,6 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop
 from relay.process.supervisor import LoopBody
 from relay.store.disk.reclaim import SpaceReclaimer
-from relay.store.history.signal_rollup import SignalRollup
-from relay.store.history.signals import SignalStore
 from relay.store.maintenance.clock import ClockWatch
 from relay.store.maintenance.pending_work import PendingWork
 from relay.store.maintenance.retention import Retention
@@ -38,6 +36,8 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.ordering import OrderingStore
 from relay.store.search.index import WordIndex
+from relay.store.signals.rollup import SignalRollup
+from relay.store.signals.signals import SignalStore
 from relay.store.stats.delivery_counts import DeliveryCountStore
 
 

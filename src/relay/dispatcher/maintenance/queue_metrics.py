@@ -17,10 +17,10 @@ from relay.domain.delivery.bottleneck import MIN_BACKLOG
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited, ReportingEnded
-from relay.store.history.customer_totals import CustomerTotalsRecorder
-from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 from relay.store.queue.limited_backlogs import refresh_limited_backlogs
+from relay.store.signals.customer_totals import CustomerTotalsRecorder
+from relay.store.signals.signals import AGGREGATION_BATCH_SIZE, SignalStore
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
 """Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from relay.dispatcher.maintenance.runner import Round
-from relay.store.history.signal_rollup import SignalRollup
+from relay.store.signals.rollup import SignalRollup
 
 INTERVAL_SECONDS = 60.0
 """Interval between compactions. A longer one would also make the loop look stalled to monitoring."""

@@ -10,7 +10,7 @@ import httpx
 
 from relay.api_client import ApiError, NoResponse, Unreachable
 from relay.command_errors import CommandFailed
-from relay.domain.causes import causes
+from relay.domain.exception_chains import causes
 
 DELAYS_SECONDS = (1, 2, 4, 8, 16)
 MAX_WAIT_SECONDS = 300.0

@@ -42,8 +42,8 @@ from relay.extras.console.pages.vendors import routes as vendors
 from relay.extras.console.rendering import ASSETS
 from relay.extras.console.requests import ERROR_HANDLERS, PageVisit, error_page, page_endpoint
 from relay.web.bodies import BodyReader
+from relay.web.errors import ErrorCode, reject
 from relay.web.middleware import ErrorMiddleware
-from relay.web.problems import ErrorCode, reject
 
 PREFIX = "/console"
 _ANY = f"{PREFIX}/{{rest:path}}"

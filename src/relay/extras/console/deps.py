@@ -9,7 +9,7 @@ from relay.domain.runtime import Runtime
 from relay.extras.console.oidc import IdentityProvider
 from relay.services.deps import ServiceDeps
 from relay.store.auth.sessions import Sessions
-from relay.store.history.statuses import EventStatuses
+from relay.store.receipts.statuses import EventStatuses
 from relay.store.replication.quorum import ReplicationStatus
 
 

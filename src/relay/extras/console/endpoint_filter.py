@@ -6,7 +6,7 @@ from relay.domain import ids
 from relay.services.context import Client
 from relay.services.endpoints.references import NO_MATCH, EndpointMatch, resolve_endpoint
 from relay.services.parsing import bad_filter
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.wording.endpoints import is_generated_name
 
 FIELD = "consumer"

@@ -19,7 +19,7 @@ from starlette.responses import StreamingResponse
 
 from relay.domain.runtime import Runtime
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.errors import ErrorCode, ProblemError, reject
 
 logger = logging.getLogger(__name__)
 

@@ -24,7 +24,7 @@ from relay.services.parsing import not_found
 from relay.web.anonymous import mark_authenticated
 from relay.web.auth.caller import ANONYMOUS, NO_KEY_YET, WRONG_TENANT, Caller, read_bearer, require_scope
 from relay.web.auth.origin import is_direct, is_same_origin
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.errors import ErrorCode, Problem, ProblemError, reject
 
 COOKIE = "relay_console"
 

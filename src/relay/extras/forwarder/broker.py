@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from relay.api_client import certificate_error_message
-from relay.domain.causes import causes
+from relay.domain.exception_chains import causes
 
 CALL_SECONDS = 45.0
 CLOSE_SECONDS = 5.0

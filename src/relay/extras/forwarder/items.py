@@ -20,8 +20,8 @@ from relay.domain.events.ordering_key import nearest_ordering_key
 from relay.domain.events.type_from import TypeFrom
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.extras.forwarder.broker import Message
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.json_bodies import decode_json, decode_string
-from relay.web.problems import ErrorCode, ProblemError
 from relay.web.source_types import read_source_type
 
 MAX_SHOWN_CHARACTERS = 100

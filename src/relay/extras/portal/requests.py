@@ -30,7 +30,7 @@ from relay.services.parsing import not_found, parse_id
 from relay.web.anonymous import mark_authenticated
 from relay.web.auth.caller import Permission, require_permission
 from relay.web.bodies import Disconnected
-from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
+from relay.web.errors import INTERNAL_ERROR, Problem, ProblemError
 
 logger = logging.getLogger(__name__)
 

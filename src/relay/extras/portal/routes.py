@@ -8,7 +8,7 @@ from relay.extras.portal.services import sessions
 from relay.extras.portal.services.models import PortalSessionCreated, PortalSessionNew
 from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router, TenantInPath
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 from relay.web.public_url import base_url
 
 router = Router("portal")

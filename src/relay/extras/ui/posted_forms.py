@@ -8,8 +8,8 @@ from urllib.parse import parse_qs
 from starlette.requests import Request
 
 from relay.web.bodies import BodyReader
+from relay.web.errors import ErrorCode, reject
 from relay.web.middleware import ErrorMiddleware
-from relay.web.problems import ErrorCode, reject
 
 _MAX_FIELDS = 200
 

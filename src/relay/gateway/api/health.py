@@ -12,7 +12,7 @@ from relay.gateway.api.openapi.problems import problems_at_root
 from relay.services.readiness import ReadinessShown
 from relay.services.status import check_readiness
 from relay.web.auth.origin import is_direct
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 router = APIRouter(tags=["health"])
 

@@ -19,9 +19,9 @@ from relay.domain.events.exact_json import decode_exact, decode_rounded
 from relay.gateway.api.parameters import body_parameter
 from relay.services.parsing import filter_error
 from relay.web.bodies import BodyReader, RequestBody
+from relay.web.errors import ErrorCode, reject
 from relay.web.json_bodies import check_depth, decode_json, json_content_type_error
 from relay.web.middleware import ErrorMiddleware
-from relay.web.problems import ErrorCode, reject
 
 Handler = Callable[[Request], Coroutine[Any, Any, Response]]
 

@@ -32,9 +32,9 @@ from relay.services.receipts.service import get_receipt
 from relay.web.anonymous import mark_authenticated
 from relay.web.auth.certificates import get_peer
 from relay.web.bodies import BodyReader, RequestBody
+from relay.web.errors import ProblemError
 from relay.web.json_bodies import json_content_type_error
 from relay.web.middleware import ErrorMiddleware
-from relay.web.problems import ProblemError
 from relay.web.responses import JSON, HttpResponse
 
 _MAX_BODY_BYTES = 1024

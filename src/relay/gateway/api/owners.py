@@ -16,7 +16,7 @@ from pydantic import BaseModel
 
 from relay.services.context import Client
 from relay.services.owners import client_in_owner, generated_id
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 ID_FIELDS = ("receipt_id", "event_id", "endpoint")
 """The query parameters and body fields that can select a resource by its ID."""

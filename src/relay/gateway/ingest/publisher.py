@@ -31,7 +31,7 @@ from relay.gateway.ingest.validation import PayloadValidator, validation_request
 from relay.services.fields import Idempotent
 from relay.services.publisher import EventAccepted, NewEvent, NewMessage, Published
 from relay.web.auth.caller import Caller
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.errors import ErrorCode, Problem, ProblemError, reject
 
 
 @dataclass(frozen=True, slots=True)

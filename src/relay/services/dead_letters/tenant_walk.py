@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from relay.domain.auth.references import is_reference
 from relay.domain.auth.tenants import AllTenants
 from relay.services.context import Context
+from relay.web.errors import ErrorCode, reject
 from relay.web.paging import Paginator
-from relay.web.problems import ErrorCode, reject
 
 MAX_TENANTS = 100
 """The most tenants that one call covers."""

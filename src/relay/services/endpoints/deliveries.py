@@ -14,7 +14,7 @@ from relay.services.fields import PageQuery
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import endpoint_delivery
 from relay.store.endpoints.config import NEWEST
-from relay.store.history.listing import HistoryReader
+from relay.store.receipts.listing import HistoryReader
 from relay.web import paging
 
 

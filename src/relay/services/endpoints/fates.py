@@ -23,7 +23,7 @@ from relay.store.endpoints.excluded import (
 )
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.store.journal.matching import StoredEvents
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.wording.stakes import NONE, Backlog, Count, Fates
 
 SCRIPT_SECONDS = 2.0

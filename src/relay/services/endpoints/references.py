@@ -16,8 +16,8 @@ from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
 from relay.services.context import Context, query
 from relay.services.parsing import bad_filter
-from relay.store.history.listing import HistoryReader
-from relay.store.history.lookup import EndpointCandidate
+from relay.store.receipts.listing import HistoryReader
+from relay.store.receipts.lookup import EndpointCandidate
 from relay.wording.endpoints import endpoint_label, is_shown_url
 
 NO_MATCH = "No current or removed endpoint has this name, label, URL or ID."

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from relay.web.problems import ProblemError, too_many_requests
+from relay.web.errors import ProblemError, too_many_requests
 
 MAX_EXPORTS = 16
 MAX_PER_ORGANIZATION = 8

@@ -14,7 +14,7 @@ from contextlib import asynccontextmanager
 from relay.domain.runtime import Runtime
 from relay.store.catalog.schemas import SchemaCatalog
 from relay.store.db.fair_lock import FairLock
-from relay.web.problems import ProblemError, too_many_requests
+from relay.web.errors import ProblemError, too_many_requests
 
 WAIT_SECONDS = 10.0
 MAX_REST_SECONDS = 1.0

@@ -15,7 +15,7 @@ from relay.store.journal.withholding import shown_actor
 from relay.store.queue.acks import AckRequest
 from relay.web import timestamps
 from relay.web.auth.caller import require_scope
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.errors import ErrorCode, ProblemError, reject
 
 _REFUSALS = {
     AckRefusal.NOT_ATTEMPTED: "Relay has not sent this delivery yet.",

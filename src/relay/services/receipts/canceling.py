@@ -16,7 +16,7 @@ from relay.services.parsing import uuid_in
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 from relay.store.queue.canceled_events import CanceledEvents
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 class ReceiptsChosen(RequestModel):

@@ -19,8 +19,8 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, find_run
 from relay.services.receipts.failures import REPLACE_LAST_ERROR, error_code, find_failure, status_cause, stored_error
 from relay.services.receipts.views import WAITS_FOR_SCHEDULE, next_attempt_at, waiting_for
-from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt
-from relay.store.history.receipts import DeliveryView, ReceiptView
+from relay.store.receipts.evidence import DeliveryEvidence, Evidence, LastAttempt
+from relay.store.receipts.receipts import DeliveryView, ReceiptView
 from relay.wording import causes
 from relay.wording.causes import Remedy
 from relay.wording.durations import format_timestamp, readable_reason

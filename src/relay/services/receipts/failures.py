@@ -17,8 +17,8 @@ from relay.domain.events.receipt import Boundary
 from relay.domain.events.status import ShownStatus
 from relay.domain.transformations.runs import RunResult, find_run
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown, ReceiptDetail
-from relay.store.history.evidence import DeliveryEvidence
-from relay.store.history.receipts import DeliveryView
+from relay.store.receipts.evidence import DeliveryEvidence
+from relay.store.receipts.receipts import DeliveryView
 from relay.wording import causes
 
 # For these dead-letter reasons, `last_error` describes the reason. Any attempt's error follows "; last error: ".

@@ -21,7 +21,7 @@ from relay.sandbox.workers import WorkerUnavailable
 from relay.services.context import Context
 from relay.services.receipts.models import AttemptTransformation
 from relay.store.encryption.vault import DecryptionFailed
-from relay.store.history.receipts import AttemptView, DeliveryView
+from relay.store.receipts.receipts import AttemptView, DeliveryView
 from relay.transports.transformed import script_input
 
 MAX_RECOMPUTED = 3

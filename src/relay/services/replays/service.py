@@ -18,7 +18,7 @@ from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.store.maintenance.clock import end_of_history
 from relay.store.replays.jobs import ReplayStore
 from relay.web import paging
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True)

@@ -13,7 +13,7 @@ from relay.store.auth.credentials import NoSuchSource
 from relay.store.db.errors import NameTaken
 from relay.store.sources.sources import NoSecret, SourceHasKeys
 from relay.store.sources.vendors import NotOwnSecret, TooManySources
-from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
+from relay.web.errors import ErrorCode, FieldError, invalid, pointer, reject
 
 
 @contextmanager

@@ -12,7 +12,7 @@ from relay.services.left_behind import quoted_command
 from relay.services.sources.rejections import RejectionsRetried, retry_all_rejections
 from relay.store.sources.rejections import START
 from relay.store.sources.source_rows import SourceRow
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from relay.wording.commands import Name
 
 

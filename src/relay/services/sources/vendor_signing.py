@@ -18,7 +18,7 @@ from relay.services.endpoints.source_links.rules import controls_secret
 from relay.services.parsing import invalid_field
 from relay.store.auth.audit import AuditLog
 from relay.store.journal.feed import FeedEvent
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,8 +10,8 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import TOKEN_ENTROPY_BYTES
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.options import check_key, check_secret, find_provider, parse_options
+from relay.services.auth.changes import apply_change, apply_source_change
 from relay.services.context import Context
-from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.parsing import invalid_field
 from relay.services.sources.models import SourceChange, SourceNew
 from relay.services.sources.new_secrets import choose_overlap

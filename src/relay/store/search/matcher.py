@@ -19,9 +19,9 @@ from relay.domain.search.words import INDEXED_BYTES, readable, tokens, words
 from relay.domain.vendors.forms import searched_texts
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import receipt_scan
 from relay.store.journal.payload_memory import turn
 from relay.store.journal.withholding import find_withheld
+from relay.store.receipts.listing import receipt_scan
 from relay.store.search.entries import Pacer
 from relay.store.search.index import IdRange, is_late, millisecond_of
 

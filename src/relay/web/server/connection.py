@@ -21,7 +21,7 @@ from starlette.types import ASGIApp, Scope
 from relay.store.journal.payload_memory import RESERVATION, Reservation
 from relay.web.anonymous import ACCOUNT, ConnectionMemoryAccount
 from relay.web.auth.certificates import PEER
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 from relay.web.server.exchange import Exchange, encode_closing
 from relay.web.server.parser import RequestParser
 from relay.web.server.peers import PeerIdentifier

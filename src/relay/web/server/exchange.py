@@ -16,7 +16,7 @@ from typing import NamedTuple, Protocol
 from starlette.types import ASGIApp, Message, Scope
 
 from relay.web.bodies import ABORT_RESPONSE, ARRIVED_BODY, HALF_CLOSED, WHOLE_RESPONSE
-from relay.web.problems import INTERNAL_ERROR, Problem
+from relay.web.errors import INTERNAL_ERROR, Problem
 from relay.web.responses import Headers
 
 UNREAD_BODY_BYTES = 64 * 1024

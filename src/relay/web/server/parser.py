@@ -12,7 +12,7 @@ import httptools
 from starlette.types import Scope
 
 from relay.domain.auth.vendor_sources import INGEST_PATH
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.errors import ErrorCode, Problem, ProblemError, reject
 from relay.web.server.exchange import Exchange
 
 HEAD_BYTES = 64 * 1024

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from relay.admin.doctor import deliveries, failure, run_checks
-from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS
+from relay.operations.doctor import deliveries, failure, run_checks
+from relay.operations.doctor.findings import CHECK_TIMEOUT_SECONDS
 from relay.settings import read
 from tests.cli.conftest import Shell, run_on_terminal, write_broken_library
 from tests.support.installation import LOOPBACK, Service, free_port

@@ -17,8 +17,8 @@ from relay.domain.telemetry.attempt_stats import Period
 from relay.domain.telemetry.events import attempts_recorded
 from relay.services.parsing import parse_id
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.signal_rollup import SignalRollup
-from relay.store.history.signals import SignalStore
+from relay.store.signals.rollup import SignalRollup
+from relay.store.signals.signals import SignalStore
 from tests.support.attempt_facts import attempt
 from tests.support.delivery_counts import count_changes
 from tests.support.organizations import create_organization

@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.services.credentials.tenant_models import TenantChange
+from relay.services.auth.tenant_models import TenantChange
 from relay.services.endpoints.models import DEFAULT_IF_NULL, EndpointChange, RetryRule
 from relay.services.sources.models import SourceChange
 from tests.extras.console.pages.endpoint_forms import NEW, PATH, URL, edit, form_fields, get_endpoint, only_endpoint

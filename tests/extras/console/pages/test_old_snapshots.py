@@ -1,6 +1,6 @@
 """The overview and `relay doctor` name a session whose old snapshot slows Relay."""
 
-from relay.admin.doctor.sessions import diagnose_snapshots
+from relay.operations.doctor.sessions import diagnose_snapshots
 from tests.support.snapshots import SECRET, old_snapshot
 
 

@@ -9,8 +9,8 @@ from types import SimpleNamespace
 import httpx
 import pytest
 
-from relay.admin.doctor.entries import arrange
 from relay.cli.output.signals import follow_signals
+from relay.operations.doctor.entries import arrange
 from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.summary import ProblemReader
 from tests.extras.notices.team import Team

@@ -9,12 +9,12 @@ import re
 
 import httpx
 
-from relay.admin.doctor import Level
-from relay.admin.doctor.deliveries import diagnose_through_api
 from relay.api_client import ApiClient
 from relay.extras.mcp.overview import list_problems
 from relay.extras.mcp.reader import Reader
 from relay.extras.mcp.redaction import OutputRedactor
+from relay.operations.doctor import Level
+from relay.operations.doctor.deliveries import diagnose_through_api
 from relay.settings import read
 from tests.extras.console.harness import ConsoleHarness
 from tests.gateway.api.harness import DEADLINE

@@ -19,8 +19,8 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantKind
 from relay.extras.notices.smtp import Mailer, SmtpServer
 from relay.store.disk.reclaim import SpaceReclaimer
-from relay.store.history.signal_rollup import SignalRollup
 from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention
+from relay.store.signals.rollup import SignalRollup
 from relay.store.stats.attempts import AttemptStatsStore
 from tests.extras.notices.fortnight.actors import Actor, add_chat
 from tests.extras.notices.fortnight.history import History, Run, Sample

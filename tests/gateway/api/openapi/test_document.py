@@ -20,7 +20,7 @@ from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import document as documentation
 from relay.gateway.api.openapi.packaged import read_document
 from relay.gateway.api.parameters import body_parameter, query_names
-from relay.web.problems import ERRORS, ErrorCode
+from relay.web.errors import ERRORS, ErrorCode
 from scripts.docs import api_examples
 from tests.gateway.api.harness import Harness
 from tests.gateway.api.openapi_document import DOCUMENT, media_types, operations

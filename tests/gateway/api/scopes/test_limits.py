@@ -2,7 +2,7 @@
 
 import pytest
 
-from relay.services.credentials.tenant_models import TenantChange
+from relay.services.auth.tenant_models import TenantChange
 from tests.gateway.api.scopes.applications import SESSIONS
 from tests.services.resending.recoveries import outage, recover, state, step
 from tests.support.credentials import bearer

@@ -8,7 +8,7 @@ import pytest
 
 from relay.gateway.ingest.append.groups import MAX_ROWS
 from relay.web.bodies import BodyBudget
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from tests.gateway.ingest.harness import TENANT, Harness, element
 from tests.support.runtime import real_runtime
 

@@ -16,7 +16,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from relay.gateway.ingest.parsing.batch import MAX_EVENTS, BatchEvent, parse_batch
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.errors import ErrorCode, Problem, ProblemError
 from tests.gateway.ingest.parsing.strategies import any_text, ignore_integer, json_values
 
 NOW = datetime(2026, 11, 30, tzinfo=UTC)

@@ -15,7 +15,7 @@ from relay.gateway.ingest.parsing.cloudevents import (
     read_mode,
 )
 from relay.gateway.ingest.parsing.headers import read_headers
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 
 REQUIRED_HEADERS = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}
 MEMBERS: dict[str, object] = {"specversion": "1.0", "id": "A-1", "source": "/billing", "type": "invoice.paid"}

@@ -14,7 +14,7 @@ from relay.gateway.ingest.parsing.headers import (
     read_idempotency_key,
     read_trace_context,
 )
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 
 TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 

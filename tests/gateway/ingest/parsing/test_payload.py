@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from relay.domain.events.unicode import replace_lone_surrogates
 from relay.gateway.ingest.parsing.payload import read_event_type
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from tests.gateway.ingest.parsing.strategies import any_text, ignore_integer, json_values
 
 ACCEPTED = {

@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.events.type_from import TypeField
 from relay.gateway.ingest.parsing.cloudevents import read_structured_event
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.source_types import read_source_type
 
 EVENT = b'{"x":[],"specversion":"1.0","id":"1","source":"/a",%b"type":"a.b",%%b}' % b"".join(

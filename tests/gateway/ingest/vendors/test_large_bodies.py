@@ -9,7 +9,7 @@ import pytest
 from relay.domain.telemetry.events import VendorRequestRejected
 from relay.gateway.ingest.vendors.large_bodies import LARGE_BYTES, Upload, UploadLimits, Uploads
 from relay.web.anonymous import AnonymousLimits
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from tests.gateway.ingest.harness import real_runtime
 from tests.gateway.ingest.vendors.sender import ORIGIN, Vendor
 from tests.store.timeouts import DEADLINE

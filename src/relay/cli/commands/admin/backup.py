@@ -7,13 +7,13 @@ from pathlib import Path
 
 import click
 
-from relay.admin.backup.dump import back_up, stream_backup
-from relay.admin.backup.programs import format_size
-from relay.admin.database import describe_database
 from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.streams import Streams
+from relay.operations.backup.dump import back_up, stream_backup
+from relay.operations.backup.programs import format_size
+from relay.operations.database import describe_database
 
 
 @click.command("backup", Command, epilog=example("relay admin backup relay.dump"))

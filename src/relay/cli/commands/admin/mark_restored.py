@@ -7,12 +7,12 @@ from pathlib import Path
 
 import click
 
-from relay.admin.backup.restore import mark_restored
 from relay.cli.input.options import Command, as_rfc_3339, data_option, example, json_option
 from relay.cli.input.settings import UPGRADE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.restores import show_restore
 from relay.cli.output.streams import Streams
+from relay.operations.backup.restore import mark_restored
 
 
 class _ExactTime(click.DateTime):

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import click
 
-from relay.admin.ops import FilesDiffer, FilesMissing, write_ops_files
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
+from relay.operations.ops import FilesDiffer, FilesMissing, write_ops_files
 
 
 @click.command("ops-files", Command, epilog=example("relay admin ops-files relay-ops"))

@@ -15,7 +15,6 @@ from typing import Any
 
 import click
 
-from relay.admin.reencryption import ReencryptionResult, reencrypt
 from relay.app.wiring.key_warnings import describe_key
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
@@ -25,6 +24,7 @@ from relay.cli.output.streams import Streams
 from relay.command_errors import DONE, FAILED
 from relay.domain import ids
 from relay.domain.plurals import count_of
+from relay.operations.reencryption import ReencryptionResult, reencrypt
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 
 _PROGRESS_THRESHOLD = 2_000

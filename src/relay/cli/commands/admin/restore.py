@@ -6,13 +6,13 @@ from pathlib import Path
 
 import click
 
-from relay.admin.backup.restore import restore_backup
 from relay.cli.commands.admin.reencrypt import unreadable_documents, unreadable_message
 from relay.cli.input.options import Command, data_option, example, json_option
 from relay.cli.input.settings import UPGRADE, read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.restores import show_restore
 from relay.cli.output.streams import Streams
+from relay.operations.backup.restore import restore_backup
 
 
 @click.command("restore", Command, epilog=example("RELAY_SECRET_KEYS_FILE=relay.key relay admin restore relay.dump"))

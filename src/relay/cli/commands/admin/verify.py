@@ -9,7 +9,6 @@ from typing import Any
 
 import click
 
-from relay.admin.verify import verify
 from relay.app.installation import find_installation
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
@@ -20,6 +19,7 @@ from relay.cli.output.tables import escaped_text, key_values, show, table
 from relay.command_errors import DONE, FAILED
 from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
 from relay.domain.plurals import count_of
+from relay.operations.verify import verify
 
 _MAX_EXAMPLES = 5
 """Maximum number of examples shown for each kind of integrity violation. The JSON output includes more."""

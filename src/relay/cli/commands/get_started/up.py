@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING
 
 import click
 
-from relay.admin.backup.schedule import daily_backups
 from relay.app.up import LocalStack, local_roles, run_local_stack
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import Command, example, json_option, workers_option
 from relay.cli.input.settings import ALL, read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.welcome import print_welcome
+from relay.operations.backup.schedule import daily_backups
 from relay.portability.imports import LazyModule
 from relay.process.prefork import ForkedWorkers
 from relay.settings import Settings

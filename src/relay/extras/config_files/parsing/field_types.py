@@ -9,9 +9,9 @@ from typing import Any
 from pydantic import BaseModel
 
 from relay.extras.config_files.parsing.yaml_text import Path
-from relay.services.credentials.tenant_models import TenantChange
+from relay.services.auth.tenant_models import TenantChange
+from relay.services.catalog.event_types import EventTypeGiven
 from relay.services.endpoints.models import EndpointNew
-from relay.services.event_types import EventTypeGiven
 from relay.services.sources.models import SourceNew
 
 _ENTRIES: dict[str, type[BaseModel]] = {"endpoints": EndpointNew, "sources": SourceNew, "event_types": EventTypeGiven}

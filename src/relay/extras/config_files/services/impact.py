@@ -16,7 +16,7 @@ from relay.services.context import Client
 from relay.services.preview.models import Impact
 from relay.services.preview.proposal import Proposal, ProposedEndpoint
 from relay.services.preview.service import preview_changes
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 logger = logging.getLogger(__name__)
 

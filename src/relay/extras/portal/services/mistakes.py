@@ -9,7 +9,7 @@ from uuid import UUID
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.routing import subscribes
 from relay.domain.preview import TRIED_FIELDS
-from relay.services.catalog_versions import other_versions_types
+from relay.services.catalog.versions import other_versions_types
 from relay.services.context import Context, query
 from relay.services.endpoints.duplicates import duplicate_warnings
 from relay.services.endpoints.models import EndpointChange, EndpointNew
@@ -17,7 +17,7 @@ from relay.services.endpoints.preparation import prepare_endpoint
 from relay.services.endpoints.service import load_endpoint
 from relay.services.endpoints.snapshot import TenantSnapshot
 from relay.services.preview.service import preview_endpoint, preview_new_endpoint
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.wording.impact import unreached_findings
 from relay.wording.stakes import Stake
 

@@ -16,7 +16,7 @@ from relay.services.receipts.failures import CANCELLATIONS, error_detail
 from relay.services.receipts.models import DeliveryDetail, DeliveryShown, ReceiptShown
 from relay.services.receipts.service import explain_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.wording.causes import (
     CANCELED_BY_SCRIPT,
     CHAT_GONE,

@@ -14,12 +14,12 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.references import ID_PREFIX, UidOrId, is_reference, uid_first
 from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, Unrouted
 from relay.domain.svix import ids
+from relay.services.auth.tenants import require_manager, require_settable
 from relay.services.context import Context, command, query
-from relay.services.credentials.tenants import require_manager, require_settable
 from relay.services.parsing import invalid_field
 from relay.store.auth.tenants import TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 
 NO_SUCH_APPLICATION = Problem(ErrorCode.NOT_FOUND, "No application with that id or uid exists.")
 

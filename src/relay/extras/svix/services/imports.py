@@ -15,7 +15,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.endpoints.stops import StopCause
 from relay.services.context import Context, command, query
 from relay.store.svix.imports import ImportStore, Kind
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 @query(Scope.ADMIN)

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from uuid import UUID
 
 from relay.domain.delivery.replay import Replay
+from relay.services.auth.tenants import require_manager
 from relay.services.context import Context, query
-from relay.services.credentials.tenants import require_manager
 from relay.store.replays.jobs import ReplayFilter, ReplayStore
 
 

@@ -18,7 +18,7 @@ from fastapi.responses import JSONResponse
 from relay.gateway.api.openapi.examples import BASE, curl, example_of
 from relay.gateway.api.openapi.sections import SECTIONS
 from relay.web.assets import Assets
-from relay.web.problems import ERRORS
+from relay.web.errors import ERRORS
 from relay.web.public_url import public_url
 
 _ASSETS = Assets("/docs/static", ("relay.gateway.api.openapi",))

@@ -6,7 +6,7 @@ from typing import Any
 
 from relay.domain.auth.vendor_sources import INGEST_PATH
 from relay.gateway.api.openapi.problems import problems_at_root
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 _ERRORS = (
     ErrorCode.MALFORMED,

@@ -10,7 +10,7 @@ from relay.gateway.api.routing import ApiClient, Router
 from relay.services.export import service
 from relay.services.fields import EXAMPLE_TIME
 from relay.web.downloads import DownloadResponse
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("receipts")
 

@@ -15,7 +15,7 @@ from relay.services.pull.listen import ListenedEvents, ListenOptions
 from relay.services.pull.listen_signing import EventSigned, EventToSign, sign_event
 from relay.services.pull.models import LeasesApplied, LeasesGiven, LeasesToExtend, ReceivedDeliveries, ReceiveOptions
 from relay.services.search import client_for
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("pull")
 

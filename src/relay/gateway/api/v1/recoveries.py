@@ -10,7 +10,7 @@ from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, RecoveryId, Router
 from relay.services.recoveries import service
 from relay.services.recoveries.models import RecoveryNew, RecoveryQuery, RecoveryShown
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("recoveries")
 

@@ -8,7 +8,7 @@ from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, PageParams, ReplayId, Router
 from relay.services.replays import service
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("replays")
 

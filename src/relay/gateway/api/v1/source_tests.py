@@ -6,7 +6,7 @@ from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router, SourceId
 from relay.services.sources import source_tests
 from relay.services.sources.source_tests import SourceTest, SourceTested
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("credentials")
 

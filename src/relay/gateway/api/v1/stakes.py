@@ -9,7 +9,7 @@ from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router
 from relay.services import stakes
 from relay.services.owners import generated_id
 from relay.services.stakes import PlannedOperation, StakesShown
-from relay.web.problems import ErrorCode
+from relay.web.errors import ErrorCode
 
 router = Router("endpoints")
 

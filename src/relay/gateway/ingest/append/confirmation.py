@@ -31,7 +31,7 @@ from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
 from relay.store.replication.barrier import QuorumBarrier, cancel_and_wait
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 
 VOID_SECONDS = 0.5
 """How long to wait for the database to cancel an unconfirmed event before reporting its outcome as unknown."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from relay.store.db.errors import StoreUnavailable
+from relay.web.errors import ErrorCode, Problem
 from relay.web.outages import outage_problem
-from relay.web.problems import ErrorCode, Problem
 
 
 def append_outage(error: StoreUnavailable) -> Problem:

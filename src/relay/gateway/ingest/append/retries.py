@@ -26,7 +26,7 @@ from relay.gateway.ingest.append.submission import Submission, resolve_all
 from relay.gateway.ingest.append.writers import Writer
 from relay.store.db.errors import CannotWrite, DataRejected, DiskFull, StoreUnavailable, WriteRejected
 from relay.store.journal.append import Journal
-from relay.web.problems import INTERNAL_ERROR, Problem
+from relay.web.errors import INTERNAL_ERROR, Problem
 
 RETRY_WINDOW_SECONDS = 5.0
 """How long to keep retrying an event after a failed append."""

@@ -18,7 +18,7 @@ from relay.domain.events.envelope import Envelope
 from relay.domain.schemas.name import SchemaName
 from relay.gateway.ingest.route_cache import EventRoute
 from relay.web.auth.caller import Caller
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 
 DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 from relay.gateway.ingest.append.submission import Submission
-from relay.web.problems import Problem, too_many_requests
+from relay.web.errors import Problem, too_many_requests
 
 BLOCK_SECONDS = 0.1
 """Maximum time to reject a tenant's events without asking the database. A raised limit applies within this time."""

@@ -30,8 +30,8 @@ from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_pin, pinned_schema
 from relay.gateway.ingest.parsing.cloudevents import read_structured_event
+from relay.web.errors import ErrorCode, Problem, ProblemError, reject
 from relay.web.json_bodies import decode_json, decode_string
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 MAX_EVENTS = 1_000
 

@@ -28,8 +28,8 @@ from relay.gateway.ingest.parsing.headers import (
     read_any_content_type,
     read_json_content_type,
 )
+from relay.web.errors import ErrorCode, ProblemError, reject
 from relay.web.json_bodies import decode_json
-from relay.web.problems import ErrorCode, ProblemError, reject
 
 MAX_HEADER_BYTES = 64 * 1024
 """Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""

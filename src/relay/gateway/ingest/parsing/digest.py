@@ -11,7 +11,7 @@ import re
 from binascii import a2b_base64
 
 from relay.gateway.ingest.parsing.headers import CONTENT_DIGEST, Headers
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 # Matches one digest, such as "sha-256=:<base64>:", and ignores any parameters after it.
 _MEMBER = re.compile(rb"(?P<algorithm>[a-z*][a-z0-9_.*-]*)=:(?P<digest>[A-Za-z0-9+/]*)={0,2}:(?:;[ -~]*)?")

@@ -22,8 +22,8 @@ from relay.domain.events.type_from import TypeFrom, TypeHeader
 from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_pin
 from relay.web import unknown_headers
 from relay.web.auth import authenticator
+from relay.web.errors import ErrorCode, reject
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
-from relay.web.problems import ErrorCode, reject
 
 CHANNELS = b"relay-channels"
 CONTENT_TYPE = b"content-type"

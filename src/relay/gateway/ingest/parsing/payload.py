@@ -10,8 +10,8 @@ import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.gateway.ingest.parsing.headers import EVENT_TYPE, Headers
+from relay.web.errors import ErrorCode, reject
 from relay.web.json_bodies import decode_json, decode_string
-from relay.web.problems import ErrorCode, reject
 from relay.web.source_types import check_type
 
 

@@ -29,7 +29,7 @@ from relay.gateway.ingest.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.ingest.validation import PayloadValidator
 from relay.web.anonymous import ACCOUNT
 from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
-from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
+from relay.web.errors import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
 from relay.web.route_hints import with_route_hint
 from relay.web.unknown_headers import check_header_names

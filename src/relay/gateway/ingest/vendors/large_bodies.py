@@ -32,7 +32,7 @@ from relay.store.db.errors import PayloadMemoryFull
 from relay.store.db.fair_lock import FairLock
 from relay.store.journal.payload_memory import PayloadMemory
 from relay.web.bodies import MAX_BUFFERED_BYTES
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.errors import ErrorCode, Problem, ProblemError, reject
 
 LARGE_BYTES = 1024 * 1024
 

@@ -20,7 +20,7 @@ from relay.gateway.ingest.append.problems import OVERLOADED, UNAVAILABLE, append
 from relay.portability.resources import open_file_limit
 from relay.store.db.errors import DiskFull, StoreUnavailable
 from relay.store.journal.payload_memory import LARGE_BYTES
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.errors import ErrorCode, Problem, ProblemError
 
 REQUEST_BYTES = 32 * 1024
 """The memory of a waiting request's connection and task."""

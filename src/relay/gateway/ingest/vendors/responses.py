@@ -9,7 +9,7 @@ from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.vendors.options import MAX_SOURCE_PAYLOAD_BYTES
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.provider import Provider
-from relay.web.problems import ErrorCode, Problem
+from relay.web.errors import ErrorCode, Problem
 from relay.web.responses import HttpResponse
 
 UNKNOWN_URL = Problem(ErrorCode.NOT_FOUND, "No source has this ingest URL. Copy the URL from the source again.")

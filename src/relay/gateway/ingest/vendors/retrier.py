@@ -28,7 +28,7 @@ from relay.gateway.ingest.vendors.events import MAX_TRIES, Arrival, VendorEvents
 from relay.gateway.ingest.vendors.responses import UNSUPPORTED_SOURCE
 from relay.store.sources.rejections import Result, Results, Verify
 from relay.web.auth.caller import CredentialCache
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.errors import ErrorCode, Problem, ProblemError
 
 _REMOVED = Problem(ErrorCode.NOT_FOUND, "The source was removed.")
 

@@ -22,7 +22,7 @@ from relay.services.parsing import invalid_field
 from relay.transports.credentials import CredentialField
 from relay.transports.interface import CustomerUse
 from relay.transports.registry import CREDENTIALS, DRIVERS, PORTAL_TRANSPORTS
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 async def allowed_transports(ctx: Context) -> list[str]:

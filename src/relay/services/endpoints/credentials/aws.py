@@ -25,7 +25,7 @@ from relay.transports.aws.route import Route
 from relay.transports.connector import SendFailed
 from relay.transports.kafka.msk import msk_resource
 from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
-from relay.web.problems import FieldError, ProblemError, invalid, pointer
+from relay.web.errors import FieldError, ProblemError, invalid, pointer
 
 VERIFICATION_SECONDS = 15.0
 

@@ -8,7 +8,7 @@ from typing import Any
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.filters.pattern import InvalidFilter
 from relay.domain.filters.shapes import check_shapes
-from relay.web.problems import FieldError, invalid, pointer
+from relay.web.errors import FieldError, invalid, pointer
 
 
 def check_changed_filter(current: Endpoint | None, pattern: Mapping[str, Any] | None) -> None:

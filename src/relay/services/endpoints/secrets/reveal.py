@@ -18,7 +18,7 @@ from relay.services.response_model import ResponseModel
 from relay.store.encryption.vault import DecryptionFailed
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
-from relay.web.problems import ErrorCode, reject
+from relay.web.errors import ErrorCode, reject
 
 
 class SecretShown(ResponseModel):

@@ -23,7 +23,7 @@ from relay.store.replays.jobs import ReplayStore
 from relay.store.sources.source_rows import SourceRow
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 NEW_SOURCE_AGE = timedelta(days=1)
 

@@ -24,7 +24,7 @@ from relay.sandbox.workers import WorkerUnavailable
 from relay.services.context import Context
 from relay.services.endpoints.transformations.models import MAX_VARIABLE_CHARACTERS, TransformationGiven
 from relay.services.parsing import invalid_field
-from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
+from relay.web.errors import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 
 
 async def may_write_scripts(ctx: Context) -> bool:

@@ -36,7 +36,7 @@ from relay.services.recoveries.service import is_disabled_by_user
 from relay.services.signals.service import find_limited_backlog
 from relay.store.endpoints.health import MAX_BLOCKED_KEYS
 from relay.transports.registry import DRIVERS
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 FILTERS = ("search", "state", "source")
 PAGE_SIZE = 25

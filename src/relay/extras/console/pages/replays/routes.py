@@ -21,7 +21,7 @@ from relay.services.parsing import parse_body
 from relay.services.replays.models import LISTED, ReplayNew, mode_fields
 from relay.services.replays.service import cancel_replay, create_replay, get_replay, list_replays
 from relay.store.jobs.history import KEPT
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 PATH = "/console/replays"
 

@@ -17,8 +17,8 @@ from relay.services.parsing import parse_filter
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.request_model import RequestModel
 from relay.services.search import MAX_MATCHES, Matches, label_tenants, search
-from relay.store.history.lookup import Located
-from relay.web.problems import ProblemError
+from relay.store.receipts.lookup import Located
+from relay.web.errors import ProblemError
 
 PATH = "/console/search"
 

@@ -33,8 +33,8 @@ from relay.extras.console.sessions import (
     set_session_cookie,
 )
 from relay.extras.ui.posted_forms import read_fields
+from relay.web.errors import ErrorCode, ProblemError, reject
 from relay.web.head import is_head
-from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.public_url import base_url
 
 HOME = "/console/"

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from relay.domain.endpoints.operational import wants_only_notices
 from relay.domain.vendors.providers import PROVIDERS
 from relay.extras.console.requests import PageVisit
+from relay.services.auth.tenant_models import TenantQuery
+from relay.services.auth.tenants import list_tenants
 from relay.services.context import Client
-from relay.services.credentials.tenant_models import TenantQuery
-from relay.services.credentials.tenants import list_tenants
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import ScopedPageQuery

@@ -25,14 +25,14 @@ from relay.extras.console.pages.start.progress import Progress, load_progress
 from relay.extras.console.pages.start.result import Result, load_result, watch_result
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.console.sessions import open_session
+from relay.services.auth.keys import create_key
+from relay.services.auth.models import KeyNew
 from relay.services.context import Client
-from relay.services.credentials.keys import create_key
-from relay.services.credentials.models import KeyNew
 from relay.services.ingest import send_test_event
 from relay.services.parsing import bad_filter, parse_body
 from relay.transports.registry import DRIVERS
 from relay.web.auth.caller import require_scope
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 from relay.web.public_url import base_url
 
 PATH = "/console/start"

@@ -20,7 +20,7 @@ from relay.services.endpoints.source_links.fan_out import MAX_HANDLERS, list_lin
 from relay.services.parsing import parse_body
 from relay.services.sources.source_tests import SourceTest, SourceTested, send_source_test
 from relay.web.auth.caller import require_scope
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 _STALE_FORM = "Nothing was sent, because the handlers changed after you opened this page. Review them and try again."
 

@@ -9,7 +9,7 @@ from relay.extras.portal.requests import Visit, page
 from relay.services.export.service import ExportQuery, export_attempts
 from relay.services.parsing import parse_filter
 from relay.web.downloads import DownloadResponse
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 
 _FIELDS = ("format", "endpoint", "since", "until")
 

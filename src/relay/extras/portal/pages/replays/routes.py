@@ -16,7 +16,7 @@ from relay.services.endpoints.service import get_endpoint
 from relay.services.parsing import parse_body
 from relay.services.replays.models import LISTED, ReplayNew, mode_fields
 from relay.services.replays.service import cancel_replay, create_replay, get_replay
-from relay.web.problems import ProblemError
+from relay.web.errors import ProblemError
 
 _DEFAULT_PERIOD = timedelta(days=7)
 _FAILURE_MODES = (LISTED, ReplayMode.FAILED)

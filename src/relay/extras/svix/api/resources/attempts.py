@@ -30,7 +30,7 @@ from relay.services.receipts.service import get_receipt
 from relay.store.db.paging import Page
 from relay.store.svix.attempts import Attempt, AttemptedEndpoint, AttemptFilter
 from relay.store.svix.messages import Message, Selection
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.errors import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 
 router = Router()

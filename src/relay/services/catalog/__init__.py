@@ -1,0 +1,1 @@
+"""The event catalog: event types, their schemas and examples, and its export."""

@@ -1,1 +1,0 @@
-"""Read receipts, deliveries and signals."""

@@ -1,0 +1,1 @@
+"""Read and list receipts, with their deliveries and attempts."""
