@@ -3,8 +3,6 @@
 The exit code is 1 if a request fails or an event is lost. There are no thresholds.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -1,7 +1,5 @@
 """Issue a certificate chain that costs as much to verify as a public CA's ECDSA chain."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 

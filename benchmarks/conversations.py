@@ -3,8 +3,6 @@
 Both speak just enough HTTP/1.1 for Relay. A general client would take more CPU time than the gateway that it measures.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ssl

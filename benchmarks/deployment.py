@@ -1,7 +1,5 @@
 """Run one version of Relay on a new database, or on a copy of a seeded one."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

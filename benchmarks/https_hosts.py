@@ -1,7 +1,5 @@
 """Put HAProxy before a receiver, so that it acts as many HTTPS hosts. `make .tools/debian` downloads HAProxy."""
 
-from __future__ import annotations
-
 import base64
 import csv
 import os

@@ -1,7 +1,5 @@
 """Run Apache Kafka on loopback. `make .tools/kafka` downloads it."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Post events in an open or a closed loop, and note when each was posted and accepted."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

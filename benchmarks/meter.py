@@ -1,7 +1,5 @@
 """Measure what a deployment uses: CPU time, statements, buffers, commits, WAL, disk, Python calls and memory."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import sys

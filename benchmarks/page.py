@@ -1,7 +1,5 @@
 """The workloads of the performance page, and the block of figures that one run writes into it."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Mapping, Sequence

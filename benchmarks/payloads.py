@@ -1,7 +1,5 @@
 """Generate JSON events that differ from each other and compress about as well as real ones."""
 
-from __future__ import annotations
-
 import random
 
 EVENT_TYPE = "order.paid"

@@ -1,7 +1,5 @@
 """Show progress on stderr, so that stdout has only the results."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

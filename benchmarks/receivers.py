@@ -1,7 +1,5 @@
 """Use the load tests' sink as a deployment's receivers."""
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 import time

@@ -1,7 +1,5 @@
 """Summarize rounds as Markdown tables."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Mapping, Sequence

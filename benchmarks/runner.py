@@ -1,7 +1,5 @@
 """Find the scenarios, and run them in interleaved rounds."""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import itertools

@@ -1,7 +1,5 @@
 """The workloads that scenarios share: a steady rate, full load, and draining a backlog."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Find or install the versions of Relay to measure."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -4,8 +4,6 @@ Each package is built from a copy of its sources, so that no leftover of an earl
 directory, `dist`, is replaced only after every build and check has succeeded.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

@@ -4,8 +4,6 @@ A mutant is a description, followed by a unified diff. A hunk applies wherever i
 numbers do not matter. A mutant counts as found only if a check fails. Any other failure is an error.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re

@@ -3,8 +3,6 @@
 `make next-version` calls it on a release's code, before any function changes.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from relay.store.db.migrate import migrations

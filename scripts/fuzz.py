@@ -4,8 +4,6 @@ The first byte of an input selects a target in `tests/fuzz/targets.py`. The corp
 input that crashes or hangs is saved in `build/fuzz`; pass its path to run it again.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -6,8 +6,6 @@ Nothing is installed system-wide, so it needs no privileges.
 This module needs only the standard library, so it can run while pip is still filling the virtual environment.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Download packages into a directory with apt, Maven, npm or micromamba. This needs only the standard library."""
 
-from __future__ import annotations
-
 import os
 import platform
 import subprocess

@@ -1,7 +1,5 @@
 """Take the portal's screenshots for the docs: `make screenshots`. With a directory, capture every page into it."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import tempfile

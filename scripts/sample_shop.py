@@ -3,8 +3,6 @@
 Stripe, GitHub and the shop's checkout send events to a few services on loopback, two of which have trouble.
 """
 
-from __future__ import annotations
-
 import hmac
 import json
 import threading

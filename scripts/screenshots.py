@@ -5,8 +5,6 @@ To review the design, `python -m scripts.screenshots --all DIRECTORY` captures e
 every variant instead.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import re

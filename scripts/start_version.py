@@ -4,8 +4,6 @@ It names the release in the code and the changelog, freezes the release's functi
 older releases, and sets the development version. The shims and the upgrade page can wait for the next release.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import subprocess

@@ -4,8 +4,6 @@ A third of the deliveries go to its own endpoints, a third to one busy customer,
 so that pages are measured on both dense and sparse rows.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from itertools import cycle, islice

@@ -3,8 +3,6 @@
 Customer `n` has the id `customer_id(n)`, the uid `customer-n` and the name `Customer n`, counting from 1.
 """
 
-from __future__ import annotations
-
 from benchmarks.deployment import Deployment
 from relay.domain import ids
 

@@ -1,7 +1,5 @@
 """Fill past days with hundreds of thousands of realistic rows, generated inside the database."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from datetime import UTC, date, datetime, timedelta

@@ -6,8 +6,6 @@ and its blocks of the search index are right for all days. Only the planted orde
 
 # ruff: noqa: S608 - the statements are assembled from constants
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -3,8 +3,6 @@
 Customer `n` gets a share of the events that is proportional to 1/n. The planted events belong to customer 1.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import json

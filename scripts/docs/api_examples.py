@@ -1,7 +1,5 @@
 """Generate the curl examples of the API reference."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Generate the reference in `docs/reference/cli.md` from the click commands, with every option and example."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

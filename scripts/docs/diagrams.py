@@ -1,7 +1,5 @@
 """Generate Mermaid state diagrams from the transition tables in the code."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import StrEnum
 

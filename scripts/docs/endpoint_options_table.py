@@ -1,7 +1,5 @@
 """Generate the table of endpoint options from the API's schema, which derives from their declarations."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from relay.cli.input.endpoint_options import FIELD_FLAGS

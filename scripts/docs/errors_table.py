@@ -1,7 +1,5 @@
 """Generate the table of error codes."""
 
-from __future__ import annotations
-
 from relay.web.errors import ERRORS
 
 

@@ -9,8 +9,6 @@ A placeholder is one of these:
 Add `:size` to format bytes, or `:time` to format seconds or a `timedelta`.
 """
 
-from __future__ import annotations
-
 import inspect
 import pkgutil
 import re

@@ -4,8 +4,6 @@ A log event comes from a telemetry event, from the end of an attempt, or from a 
 Tests check that Relay logs no event or field that is missing here.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from dataclasses import fields

@@ -1,7 +1,5 @@
 """Generate the tables of the metrics reference."""
 
-from __future__ import annotations
-
 from relay.observability.metrics.definitions import ALL_METRICS, Process
 from relay.observability.metrics.model import Metric
 

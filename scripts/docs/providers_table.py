@@ -1,7 +1,5 @@
 """Generate the table of vendor providers."""
 
-from __future__ import annotations
-
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.signatures.schemes import ED25519, Hmac
 from relay.domain.vendors.signatures.special_schemes import Ecdsa

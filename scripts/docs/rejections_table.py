@@ -1,7 +1,5 @@
 """Generate the table of URLs and addresses that the egress (SSRF) policy rejects, with one row per reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from relay.domain.egress.addresses import SPECIAL_IPV4, SPECIAL_IPV6

@@ -1,7 +1,5 @@
 """Generate the table of how Relay handles each response, by classifying every status code and error."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from relay.domain.delivery.outcome import Classification, OutcomeReason, classify_result

@@ -4,8 +4,6 @@ It shows the delays from `backoff.next_retry_delay` when every attempt fails imm
 blocked, and there is no jitter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import groupby
 

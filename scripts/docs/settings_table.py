@@ -1,7 +1,5 @@
 """Generate the tables of the settings reference."""
 
-from __future__ import annotations
-
 import re
 
 from relay.settings.definitions import SettingDefinition, setting_definitions

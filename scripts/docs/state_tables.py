@@ -1,7 +1,5 @@
 """The transition tables of a delivery and a circuit breaker, which SQL statements implement."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from relay.domain.delivery.circuit_breaker import BreakerState

@@ -1,7 +1,5 @@
 """Exit codes and the exception that commands raise on failure."""
 
-from __future__ import annotations
-
 DONE, FAILED, WRONG_USAGE = 0, 1, 2
 
 INTERRUPTED = 130

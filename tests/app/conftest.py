@@ -1,7 +1,5 @@
 """Fixtures for tests that run real Relay processes. Each installation is closed after its test."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

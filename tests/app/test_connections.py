@@ -1,7 +1,5 @@
 """Tests for the database connection budget across all processes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

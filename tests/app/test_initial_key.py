@@ -1,7 +1,5 @@
 """Tests for `RELAY_INITIAL_API_KEY`."""
 
-from __future__ import annotations
-
 import asyncio
 
 import httpx

@@ -1,7 +1,5 @@
 """Tests for locating the database and for the embedded database's key file."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -1,7 +1,5 @@
 """Tests for the embedded database that `relay up` starts and supervises, without the other services."""
 
-from __future__ import annotations
-
 import signal
 import stat
 

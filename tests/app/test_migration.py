@@ -1,7 +1,5 @@
 """Tests for the timeouts and progress messages of migrations."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Tests that Relay binds to a non-loopback address only when a credential exists."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.app.installation import check_public_bind

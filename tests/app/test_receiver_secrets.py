@@ -1,7 +1,5 @@
 """Tests for the file that stores the test receiver's signing secrets."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

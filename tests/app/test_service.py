@@ -1,7 +1,5 @@
 """Tests for the parent process's startup checks and supervision."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import signal

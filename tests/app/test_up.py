@@ -1,7 +1,5 @@
 """End-to-end tests for `relay up`: startup from an empty directory, the demo, and cleanup."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

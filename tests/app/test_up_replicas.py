@@ -1,7 +1,5 @@
 """End-to-end tests for `relay up --replicas 3`."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from pathlib import Path

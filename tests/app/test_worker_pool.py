@@ -1,7 +1,5 @@
 """Tests for the worker pool, using real processes."""
 
-from __future__ import annotations
-
 import json
 import signal
 from collections.abc import Awaitable, Callable

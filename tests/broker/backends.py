@@ -1,7 +1,5 @@
 """Broker backends for the conformance suite. Each creates consumers and can simulate data loss."""
 
-from __future__ import annotations
-
 import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Coroutine

@@ -3,8 +3,6 @@
 `test_conformance.py` runs it against real servers and against the in-memory broker that other tests use.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """Fixtures for the broker tests: one real server of each kind per worker, and the production event loop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from contextlib import AsyncExitStack, ExitStack

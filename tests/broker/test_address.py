@@ -1,7 +1,5 @@
 """Parsing of the broker URL."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Counting unread messages when the server's `lag` is null or wrong, on real servers of each kind."""
 
-from __future__ import annotations
-
 from relay.broker.interface import BrokerBacklog
 from relay.broker.redis_streams import GROUP, MAX_UNREAD_COUNT
 from tests.broker.backends import RedisBackend, ids

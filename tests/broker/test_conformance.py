@@ -1,7 +1,5 @@
 """Every broker implementation satisfies the `Broker` protocol."""
 
-from __future__ import annotations
-
 from tests.broker.conformance import Conformance
 
 

@@ -1,7 +1,5 @@
 """Removing idle consumers never loses their pending messages, on real servers of each kind."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

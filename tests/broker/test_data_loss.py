@@ -1,7 +1,5 @@
 """Reading recovers automatically from any data loss, on real servers of each kind."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any

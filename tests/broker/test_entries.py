@@ -1,7 +1,5 @@
 """Encoding stream entries and parsing the replies of each server version."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.broker.entries import FIELD, Entries, encode_ids, parse_xautoclaim, parse_xreadgroup

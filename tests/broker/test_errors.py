@@ -1,7 +1,5 @@
 """Server errors produce actionable messages, and the client recovers as soon as the server does."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """The in-memory broker simulates the failures that its callers must tolerate."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

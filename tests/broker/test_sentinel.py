@@ -1,7 +1,5 @@
 """Finding the primary through real Sentinels, including after a failover."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

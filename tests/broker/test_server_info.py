@@ -1,7 +1,5 @@
 """Reading server information without side effects, on real servers of each kind."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from relay.broker import RedisStreams

@@ -1,7 +1,5 @@
 """Test servers can be traced to their test run, so that it can clean up after a killed worker."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

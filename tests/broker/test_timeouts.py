@@ -1,7 +1,5 @@
 """An unresponsive server causes an error within seconds, and an idle server causes none."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

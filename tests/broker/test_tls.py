@@ -1,7 +1,5 @@
 """TLS connections to a real server, with a private CA and with a client certificate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Fixtures that start one Relay for this directory and run CLI commands against it."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

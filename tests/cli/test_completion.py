@@ -1,7 +1,5 @@
 """Tests for shell completion, including one with a real bash."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Tests that CLI errors are one line with advice, the right exit code and no traceback."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Fixtures for the dispatcher tests: a harness and a webhook receiver."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Dispatchers with a skewed clock, which the tests inject through the runtime."""
 
-from __future__ import annotations
-
 import time
 from contextlib import AsyncExitStack
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Each loop notices within its timeout and recovers. No work in progress is lost or repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import replace
 

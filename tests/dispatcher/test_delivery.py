@@ -1,7 +1,5 @@
 """The life cycle of a delivery, using a real database and real sockets."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

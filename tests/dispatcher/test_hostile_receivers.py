@@ -1,7 +1,5 @@
 """Receivers that try to slow down, flood or trick a dispatcher, and their effect on other deliveries."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from ipaddress import ip_network
 from uuid import UUID

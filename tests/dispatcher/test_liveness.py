@@ -1,7 +1,5 @@
 """Healthy loops report success regularly, even when idle, because alerts fire on silence."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A trap listens on one port of the loopback addresses and counts connections. The
 so only the host check protects the trap. Each endpoint's chat number selects a spelling.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Each manual re-drive sends a real request with its own attempt number."""
 
-from __future__ import annotations
-
 import asyncio
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Failures inside Relay lose no delivery and overwrite no other worker's result."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

@@ -3,8 +3,6 @@
 The tests simulate hours by moving a delivery's timestamps into the past, then check the dispatcher's schedule.
 """
 
-from __future__ import annotations
-
 import time
 from contextlib import AsyncExitStack
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Tests that the architecture tour and the contributors' reference match the code."""
 
-from __future__ import annotations
-
 import re
 from configparser import ConfigParser
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that the scaling page documents the broker's URL options and required permissions."""
 
-from __future__ import annotations
-
 import re
 
 from relay.broker import address, errors

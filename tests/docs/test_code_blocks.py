@@ -1,7 +1,5 @@
 """Tests that every code block in the README and docs is either run or gives a reason why it is not."""
 
-from __future__ import annotations
-
 import json
 import re
 

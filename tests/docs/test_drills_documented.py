@@ -1,7 +1,5 @@
 """Tests that the failure table in `docs/operations.md` matches the failure drills."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

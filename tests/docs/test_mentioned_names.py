@@ -3,8 +3,6 @@
 The changelog is excluded, because it mentions removed and misspelled names.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ Each snippet is extracted from its page and run with a small harness that feeds 
 The sender snippet in docs/guides/authentication.md is tested too.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

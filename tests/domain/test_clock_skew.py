@@ -1,7 +1,5 @@
 """Estimating the skew between two clocks."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """Parsing replication settings, and the advice given when they cannot guarantee the quorum."""
 
-from __future__ import annotations
-
 import dataclasses
 import re
 

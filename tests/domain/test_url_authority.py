@@ -1,7 +1,5 @@
 """Parsing URLs that list several hosts."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

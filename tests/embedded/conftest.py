@@ -1,7 +1,5 @@
 """Fixtures that run real embedded PostgreSQL servers and stop them after each test."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -4,8 +4,6 @@ Root runs it as an unprivileged user with minimal capabilities and does not chan
 directories.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import pwd

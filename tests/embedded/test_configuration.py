@@ -1,7 +1,5 @@
 """Tests for the running server's effective settings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

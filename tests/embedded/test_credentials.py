@@ -1,7 +1,5 @@
 """Tests for database authentication and password storage."""
 
-from __future__ import annotations
-
 import re
 import stat
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Tests that three servers recover from crashes, lost directories and stalls without losing committed data."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Tests for PID files, process lookup, generated settings and the server log. No server is needed."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

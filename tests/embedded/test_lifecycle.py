@@ -1,7 +1,5 @@
 """Tests for creating, starting and stopping an embedded server."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Callable

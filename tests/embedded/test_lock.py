@@ -1,7 +1,5 @@
 """Tests for several Relay processes that use one data directory."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

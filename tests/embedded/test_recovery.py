@@ -1,7 +1,5 @@
 """Tests for starting after a crash or an interruption."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """Tests for a primary and two standbys that share one connection string."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

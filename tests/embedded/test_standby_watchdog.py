@@ -1,7 +1,5 @@
 """Tests for choosing the standby to promote and for recovering a stalled standby. No server is needed."""
 
-from __future__ import annotations
-
 import itertools
 import re
 

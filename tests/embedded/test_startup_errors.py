@@ -1,7 +1,5 @@
 """Tests for the errors from unusable data directories and failed starts."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from pathlib import Path

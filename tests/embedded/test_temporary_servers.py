@@ -1,7 +1,5 @@
 """Tests for the temporary server that the other tests use."""
 
-from __future__ import annotations
-
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path

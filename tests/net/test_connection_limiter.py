@@ -1,7 +1,5 @@
 """Connection slots are bounded and handed out in FIFO order, in constant time."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Servers that send endless response framing are cut off and do not block other requests."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Every request gets exactly one result, even when the sender hits a bug."""
 
-from __future__ import annotations
-
 import gc
 import threading
 import time

@@ -1,7 +1,5 @@
 """Relay, libcurl and other URL parsers agree on the host of every accepted URL."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from urllib.parse import urlsplit

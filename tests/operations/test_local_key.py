@@ -1,7 +1,5 @@
 """Tests for creating an API key directly in the database."""
 
-from __future__ import annotations
-
 import asyncpg
 import pytest
 

@@ -1,7 +1,5 @@
 """Tests for a whole verification run: its recorded result, cancellation and window sizing."""
 
-from __future__ import annotations
-
 import asyncio
 import resource
 

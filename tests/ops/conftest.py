@@ -1,7 +1,5 @@
 """Fixtures for the tests of `ops/`, including a Relay that a real Prometheus monitors."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Read the Grafana dashboard's panels and expressions."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Check the files and networks of Prometheus and Grafana in ``docker-compose.yml``, without a container engine."""
 
-from __future__ import annotations
-
 import re
 from configparser import ConfigParser
 from pathlib import Path

@@ -3,8 +3,6 @@
 `tests/system/containers` runs them on Docker.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import re

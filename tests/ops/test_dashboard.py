@@ -1,7 +1,5 @@
 """Static checks of the Grafana dashboard and its provisioning."""
 
-from __future__ import annotations
-
 import re
 from configparser import ConfigParser
 from itertools import combinations

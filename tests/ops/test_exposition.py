@@ -1,7 +1,5 @@
 """Validate a running Relay's `/metrics` with Prometheus's own tools."""
 
-from __future__ import annotations
-
 import subprocess
 
 import httpx

@@ -3,8 +3,6 @@
 The setup is expensive, so each test checks all expressions and lists those that fail.
 """
 
-from __future__ import annotations
-
 from math import isnan
 
 from tests.ops.conftest import MonitoredRelay

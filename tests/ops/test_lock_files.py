@@ -1,7 +1,5 @@
 """Tests that the lock files are complete for every supported Python version."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from importlib.metadata import distribution

@@ -1,7 +1,5 @@
 """Alerts fire during an outage and resolve after it. The rules are sped up to take seconds."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Run the commands in ``docs/operations.md`` as an on-call engineer would."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 

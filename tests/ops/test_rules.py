@@ -4,8 +4,6 @@ The promtool tests in `ops/prometheus/tests` cover when each alert fires. This m
 alert has both a firing and a quiet case.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that the units in `ops/systemd` are valid, hardened, and leave enough time for shutdown."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

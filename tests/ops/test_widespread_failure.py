@@ -3,8 +3,6 @@
 The alert's durations are shortened here. `ops/prometheus/tests/deliveries.yml` checks them on a simulated clock.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from copy import copy

@@ -1,7 +1,5 @@
 """Files that get their name only when they are complete."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

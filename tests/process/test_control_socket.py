@@ -1,7 +1,5 @@
 """Tests for the control socket between a worker and its parent."""
 
-from __future__ import annotations
-
 import socket
 import threading
 

@@ -1,7 +1,5 @@
 """Tests for cleaning up the metrics directories that a killed parent leaves behind."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that a worker's sequential shutdown steps fit within its shutdown timeout."""
 
-from __future__ import annotations
-
 from relay.app.wiring import telemetry
 from relay.broker import redis_streams
 from relay.dispatcher.broker.consumer import RELEASE_TIMEOUT_SECONDS

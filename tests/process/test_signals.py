@@ -1,7 +1,5 @@
 """Tests for signal handling in a foreground process. Each test starts its own process."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Tests for binding listening sockets."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

@@ -1,7 +1,5 @@
 """The supervisor reports and restarts crashed loops, and stops canceled ones."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Tests for a worker process's entry point."""
 
-from __future__ import annotations
-
 import gc
 import socket
 import subprocess

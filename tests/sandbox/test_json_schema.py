@@ -1,7 +1,5 @@
 """Tests for exact JSON parsing and schema validation in the sandbox."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 

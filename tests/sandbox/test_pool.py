@@ -1,7 +1,5 @@
 """Tests for the validator pool: fairness, CPU limits, and the replacement of lost worker processes."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

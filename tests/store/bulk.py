@@ -3,8 +3,6 @@
 The rows are created inside the database and match those that an append would write.
 """
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Fixtures for the store's tests."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator
 from itertools import count

@@ -3,8 +3,6 @@
 They call the store's own functions. Use `Harness.sql` only to inspect rows or to simulate the passage of time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import os

@@ -4,8 +4,6 @@ Run it as `python -m tests.store.soak_worker ROLE DSN SECONDS`. It prints the nu
 recorded.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 import time

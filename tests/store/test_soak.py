@@ -3,8 +3,6 @@
 `RELAY_TEST_SOAK_SECONDS` sets the length of the test. `make soak` sets it to a minute.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

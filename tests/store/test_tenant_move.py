@@ -1,7 +1,5 @@
 """Moving a tenant to another database: the copy is atomic, and the tenant is removed only after appends stop."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator

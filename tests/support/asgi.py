@@ -3,8 +3,6 @@
 Use `call` to control the individual ASGI messages. Use `served` only for behavior that needs a socket.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

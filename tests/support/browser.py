@@ -5,8 +5,6 @@ A test can declare expected errors, which then must occur. The browser resolves 
 this machine.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

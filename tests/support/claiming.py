@@ -1,7 +1,5 @@
 """Scan and claim in one call, for tests that run no dispatcher."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import asynccontextmanager
 from uuid import UUID, uuid4

@@ -1,7 +1,5 @@
 """Check the database's consistency at the end of a test."""
 
-from __future__ import annotations
-
 import time
 
 from relay.operations.verify import Verifier

@@ -4,8 +4,6 @@ Docker Compose itself parses the Compose file. The Dockerfile parser here suppor
 Dockerfile uses, and rejects any other.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

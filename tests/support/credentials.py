@@ -3,8 +3,6 @@
 `bearer` and `signature_headers` build the request headers for a credential's secret.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import os

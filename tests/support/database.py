@@ -6,8 +6,6 @@ server statistics, counts sessions, or changes a pooled session's settings. A te
 many rows works either way, but the marker saves replacing the worker's database.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import AsyncIterator, Iterator

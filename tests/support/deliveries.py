@@ -1,7 +1,5 @@
 """Factories for claimed deliveries and destinations. Tests override only the fields that they care about."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import time

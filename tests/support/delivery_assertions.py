@@ -1,7 +1,5 @@
 """Compare the events that Relay accepted with the requests that the receiver got."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Run a dispatcher on the test's event loop, with a real database and real sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import math

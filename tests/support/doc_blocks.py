@@ -5,8 +5,6 @@ run: … -->`` explains why none can. ``tests/system/test_doc_examples.py`` runs
 no comment. Generated sections have no comments.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

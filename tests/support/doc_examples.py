@@ -5,8 +5,6 @@ long-running commands are started and then stopped. All substitutions are made h
 testing.
 """
 
-from __future__ import annotations
-
 import hmac
 import os
 import re

@@ -5,8 +5,6 @@ Each drill runs Relay under load while a real Prometheus evaluates the rules in 
 does not trigger them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import AsyncIterator, Iterable, Mapping

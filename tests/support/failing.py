@@ -1,7 +1,5 @@
 """Record attempts and let failure periods pass, for tests that use the API harness."""
 
-from __future__ import annotations
-
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.store.queue.expiry import ExpiryStore

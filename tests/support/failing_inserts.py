@@ -1,7 +1,5 @@
 """Make the database reject attempts, as a violated constraint or a third-party trigger would."""
 
-from __future__ import annotations
-
 from relay.store.db.database import Database
 
 _FUNCTION = """

@@ -6,8 +6,6 @@ pure policy, or to a sender whose socket factory opens nothing.
 The ranges are copied from the IANA registries and not from Relay, so that a row lost from Relay's tables fails a test.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import socket

@@ -3,8 +3,6 @@
 Each payload keeps its exact bytes from the package's file, including indentation, escapes and number formats.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

@@ -5,8 +5,6 @@ the installation's directory, which is also how cleanup finds every process, inc
 timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

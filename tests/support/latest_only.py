@@ -1,7 +1,5 @@
 """An endpoint with `latest_only`, for tests that take the dispatcher's steps and move the clock themselves."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from relay.store.queue.ordering import OrderingStore

@@ -1,7 +1,5 @@
 """An organization with customers, for tests that use the API harness."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Manipulate daily partitions, to simulate missed maintenance or an older installation."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from datetime import date, datetime, timedelta
 from uuid import UUID

@@ -3,8 +3,6 @@
 They expose any code that hashes, stores or signs something other than the original bytes.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An organization with a populated portal on a running Relay, for browser tests and screenshots."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import dataclass, field, replace
 from typing import Any

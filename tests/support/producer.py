@@ -3,8 +3,6 @@
 An event counts as accepted only after a complete 202 response.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -4,8 +4,6 @@ This is not a full parser. It removes strings, label matchers and label lists, a
 not a function, operator or duration as a series name. Prometheus itself validates the syntax.
 """
 
-from __future__ import annotations
-
 import re
 
 from relay.observability.metrics.definitions import ALL_METRICS

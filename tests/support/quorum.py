@@ -1,7 +1,5 @@
 """A quorum barrier for tests that do not use replication."""
 
-from __future__ import annotations
-
 from relay.domain.telemetry.events import TelemetryEvent
 from relay.store.db.database import Database
 from relay.store.replication.barrier import QuorumBarrier

@@ -4,8 +4,6 @@ It writes bytes unchanged and parses the response. A response that arrived befor
 Every wait has a timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl

@@ -1,7 +1,5 @@
 """Factories for receipts, deliveries and attempts in the API's JSON format, for tests of how they are displayed."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

@@ -10,8 +10,6 @@ Docker mounts that memory with `noexec`, so put a program or a library in `tmp_p
 Each test must still stop what it starts. This module is for workers and runs that were killed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

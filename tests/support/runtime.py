@@ -1,7 +1,5 @@
 """Runtimes for tests, and a recorder for telemetry events."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -3,8 +3,6 @@
 Real processes and a real receiver produce the states. Setup waits until all of them have been reached.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import tempfile

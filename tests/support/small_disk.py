@@ -3,8 +3,6 @@
 Mounting it requires root. Other users skip the test.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Parse Relay's systemd units."""
 
-from __future__ import annotations
-
 import shlex
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -3,8 +3,6 @@
 The commands run as documented, and must exit with a nonzero status if they print an error.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 

@@ -4,8 +4,6 @@ Each receiver is a process whose code is in `tests/support/receiving`. It exits 
 block that started it. To send requests as a vendor does, use `vendor_requests.py`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

@@ -3,8 +3,6 @@
 As in production, an unprivileged role owns the database, and `relay migrate` creates the schema.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

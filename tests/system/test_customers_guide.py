@@ -1,7 +1,5 @@
 """Run the commands in docs/guides/customers.md against a real Relay."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 

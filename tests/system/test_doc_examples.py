@@ -1,7 +1,5 @@
 """Run the commands and queries in the README and the docs, in the order in which they appear."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -5,8 +5,6 @@ under a real Prometheus, waits for the alert, and repairs the failure. It then w
 acknowledged and the alert has resolved.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterator

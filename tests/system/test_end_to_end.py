@@ -5,8 +5,6 @@ stage and reason. Re-driving it closes the receipt, without changing the envelop
 again.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import threading

@@ -1,7 +1,5 @@
 """Sample chat destinations, with helpers that build messages and read responses."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for reading request bodies and sending responses."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 

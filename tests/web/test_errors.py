@@ -1,7 +1,5 @@
 """Tests for problem documents and their error codes."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for JSON content types and JSON decoding."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from hypothesis import given

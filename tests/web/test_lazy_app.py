@@ -1,7 +1,5 @@
 """Tests for values that are built in a thread on first use."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import gc

@@ -1,7 +1,5 @@
 """Tests for path routing and the error middleware."""
 
-from __future__ import annotations
-
 import logging
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for pages and cursors."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for an event's stages, the order of its deliveries and the summary of an attempt."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.wording.stages import StageStatus, outstanding_first, stages

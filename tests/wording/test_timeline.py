@@ -1,7 +1,5 @@
 """Tests for the steps of a delivery's timeline, with and without clock skew."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import timedelta
 from itertools import pairwise

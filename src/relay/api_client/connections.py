@@ -4,8 +4,6 @@ httpx alone would parse every proxy variable, and fail on one that concerns only
 transport reads none of them.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Sign requests as a source. `relay.domain.auth.signed_requests` describes the scheme."""
 
-from __future__ import annotations
-
 import hmac
 import time
 from collections.abc import Generator

@@ -1,7 +1,5 @@
 """Check that a server is new enough. A command has no fallback for an older one."""
 
-from __future__ import annotations
-
 import re
 
 from relay import __version__

@@ -4,8 +4,6 @@ Those settings decide which hosts and addresses Relay may send to, and may have 
 handler that they block, and retry the blocked deliveries of each endpoint that they now allow.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Sequence

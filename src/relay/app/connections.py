@@ -4,8 +4,6 @@ Each worker opens at most `RELAY_DATABASE_POOL` connections. Relay does not star
 workers may open.
 """
 
-from __future__ import annotations
-
 from relay.app.installation import Installation, database_errors
 from relay.process.errors import CannotRun
 from relay.settings import Settings

@@ -1,7 +1,5 @@
 """Decide whether an installation needs a first API key, and create it from `RELAY_INITIAL_API_KEY`."""
 
-from __future__ import annotations
-
 import logging
 import os
 import time

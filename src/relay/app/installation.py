@@ -4,8 +4,6 @@ The database is either external or embedded. With the embedded database, the enc
 is written atomically and is readable only by its owner. Relay never removes a key from that file.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager

@@ -4,8 +4,6 @@ While a server restarts, the gateway and dispatcher wait as they would for any d
 everything started so far is stopped before the cancellation propagates.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

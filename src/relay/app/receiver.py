@@ -4,8 +4,6 @@ It uses the real clock, so `/verify` rejects expired signatures. Registered secr
 is configured.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from functools import partial

@@ -4,8 +4,6 @@ Endpoints persist across restarts, so the receiver must keep their secrets too. 
 delivery would become a dead letter. The file is written atomically and only its owner can read it.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 A failed start leaves no socket bound and no process running.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Run the dispatcher and the gateway on the command's own event loop, for `relay up --single-process`."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

@@ -5,8 +5,6 @@ Ports are bound before anything starts, and a failed or interrupted start leaves
 are stored in the data directory, so they last as long as the endpoints do.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, nullcontext

@@ -4,8 +4,6 @@ A valid entry has one field, which contains concatenated 16-byte delivery IDs. A
 by another program, and is reported as invalid.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID

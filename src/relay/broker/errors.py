@@ -3,8 +3,6 @@
 Messages never contain credentials or command arguments.
 """
 
-from __future__ import annotations
-
 from redis.asyncio.sentinel import MasterNotFoundError
 from redis.exceptions import AuthenticationError, BusyLoadingError, RedisError, ResponseError
 from redis.exceptions import TimeoutError as SocketTimeout

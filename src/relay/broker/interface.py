@@ -15,8 +15,6 @@ Every implementation must pass the broker conformance tests, which check these r
 - Calls may run concurrently. A blocked `receive` does not delay other calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Protocol

@@ -5,8 +5,6 @@ deleted and the publisher limits how many it adds. A new consumer group starts a
 reads messages that were published before it existed. A consumer is removed only if it has no pending messages.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence

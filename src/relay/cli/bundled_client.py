@@ -4,8 +4,6 @@ A checkout keeps it in `clients/python`. `setup.py` runs this module to copy it 
 standard library. The copy is inside Relay's package, so it shares no file with an installed relay-webhooks-client.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

@@ -3,8 +3,6 @@
 The demo is an ordinary API client that uses `RELAY_API_KEY`. If it fails, the error is printed and Relay keeps running.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import threading

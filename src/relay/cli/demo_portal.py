@@ -3,8 +3,6 @@
 Running it again reuses the organization and sends more events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING

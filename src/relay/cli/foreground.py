@@ -3,8 +3,6 @@
 This module runs the parent process's event loop and converts startup errors to `CommandFailed`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -1,7 +1,5 @@
 """Run a long command so that SIGTERM and SIGHUP, like Ctrl-C, let it stop its programs and remove its files."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import threading

@@ -3,8 +3,6 @@
 Expected errors never print a traceback. Only the module of the invoked command is imported.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 import re

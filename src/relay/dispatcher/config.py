@@ -1,7 +1,5 @@
 """The settings and stores that a dispatcher is built from."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from relay.broker import Broker

@@ -9,8 +9,6 @@ backup directory. If the directory has a later claim than the database, two copi
 later leaves the files to the other, and begins a new series.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Estimate the skew between two clocks from one round trip."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 

@@ -5,8 +5,6 @@ large shared disk that is nearly full keeps accepting events. A "reserve file" o
 other programs cannot take that space.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

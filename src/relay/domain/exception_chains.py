@@ -1,7 +1,5 @@
 """Follow a chain of exceptions."""
 
-from __future__ import annotations
-
 
 def causes(error: BaseException | None) -> list[BaseException]:
     """Return an exception and its causes, outermost first.

@@ -7,8 +7,6 @@ Anyone can send unverified requests to any number of sources, so no reserve is l
 is full, the heaviest user loses a request instead.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

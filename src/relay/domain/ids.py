@@ -4,8 +4,6 @@ IDs are version 7 UUIDs, so they sort by creation time. Users see a prefix such 
 hexadecimal digits, which are the database value without dashes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from datetime import UTC, date, datetime, timedelta

@@ -1,7 +1,5 @@
 """An enum for stored names, which a later release may add to."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Self
 

@@ -4,8 +4,6 @@ A declaration annotates a field of a dataclass. The field's validation, API fiel
 derive from it. Its type is `int`, `float`, `str`, `bool` or a `StrEnum`, optionally with `| None`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 from types import NoneType

@@ -1,7 +1,5 @@
 """Pace background work by resting in proportion to its last step."""
 
-from __future__ import annotations
-
 MAX_REST_SECONDS = 60.0
 """A step seems to take days if its container was paused or its machine suspended."""
 

@@ -3,8 +3,6 @@
 A preview tries a proposed configuration on stored events, and compares the results with those of the current one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import fields
 from enum import Enum, auto

@@ -3,8 +3,6 @@
 The guarantee must hold no matter which standbys respond first, and a commit counts only once it is flushed to disk.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

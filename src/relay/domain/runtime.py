@@ -3,8 +3,6 @@
 Domain code never calls these. Stored timestamps come from PostgreSQL, except for an event's `received_at`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """An immutable mapping whose changed copies share memory with it, so that a change costs the same at any size."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 MAX_RECENT = 1_000

@@ -5,8 +5,6 @@ before. The harm depends on the number of writes since the transaction began. It
 from a slow query.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 

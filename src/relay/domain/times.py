@@ -1,7 +1,5 @@
 """The strict parser of times, for requests. `relay.domain.filters.times` has the lenient one."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 

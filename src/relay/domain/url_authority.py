@@ -5,8 +5,6 @@ validate or decode the parts, so joining them gives the original URL. The creden
 query or fragment.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ If directory permissions keep that account out of the data directory, Relay does
 with a Linux capability that bypasses them instead.
 """
 
-from __future__ import annotations
-
 import os
 import pwd
 import shutil

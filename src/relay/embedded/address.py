@@ -3,8 +3,6 @@
 With replicas, one URL lists all servers and selects the primary, so it stays valid after a failover.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from relay.embedded.account import account_for

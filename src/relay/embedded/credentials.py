@@ -3,8 +3,6 @@
 The password file is written atomically and is readable only by its owner.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Errors of the embedded server. Each message names the affected directory or process and says what to do."""
 
-from __future__ import annotations
-
 
 class EmbeddedError(Exception):
     """The base class for failures to start, query or stop the embedded server."""

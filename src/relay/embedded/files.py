@@ -1,7 +1,5 @@
 """Read and extend the files in the data directory."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

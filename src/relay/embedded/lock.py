@@ -4,8 +4,6 @@ The kernel releases the lock when its holder exits, so it cannot go stale. It al
 directory.
 """
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import os

@@ -4,8 +4,6 @@ Relay does not use that package's Python code, which loosens directory permissio
 a password, and times out after ten seconds.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import subprocess

@@ -3,8 +3,6 @@
 Every query has a timeout, and passwords never appear on a command line.
 """
 
-from __future__ import annotations
-
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path

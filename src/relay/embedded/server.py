@@ -1,7 +1,5 @@
 """A handle to one embedded server. A failed start leaves no new process running."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Callable, Mapping

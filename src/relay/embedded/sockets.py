@@ -4,8 +4,6 @@ Only the server's account and the user who runs Relay can enter the directory, s
 in. If Relay runs as root, members of its group can also enter it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

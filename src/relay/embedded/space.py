@@ -3,8 +3,6 @@
 The reserve file holds some disk space back, so that Relay can release it when the volume fills up.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path

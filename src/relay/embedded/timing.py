@@ -1,7 +1,5 @@
 """Timeouts and intervals for running the embedded servers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -4,8 +4,6 @@ A free slot goes to the longest-waiting request whose origin is below its limit.
 the queues, the `_offers` heap lists every origin that is below its limit and has a waiting request.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from heapq import heappop, heappush

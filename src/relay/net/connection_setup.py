@@ -4,8 +4,6 @@ libcurl may connect only to addresses that Relay has resolved (pinned), and each
 again just before connecting. With a proxy, libcurl connects to the proxy and requests a tunnel to one pinned address.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 from dataclasses import replace

@@ -4,8 +4,6 @@ The hostname is resolved once, every address is checked against the egress polic
 or requested from the proxy. The certificate is verified against the hostname.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -4,8 +4,6 @@ An unknown code is classified as a protocol error, so the delivery's retry limit
 error would be unsafe, because local errors are retried without limit.
 """
 
-from __future__ import annotations
-
 import errno
 import re
 

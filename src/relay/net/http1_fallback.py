@@ -7,8 +7,6 @@ The URL itself may depend on HTTP/2 too. So one request, the trial, uses HTTP/1.
 for an hour. A trial that meets an outage proves nothing, so it is repeated after the next invalid header.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from dataclasses import dataclass
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """Timeouts and size limits for outbound requests, with their defaults."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Relay resolves and checks each target itself and asks the proxy for the checked 
 to bypass the egress policy. The policy does not apply to the proxy's own address, which the operator chose.
 """
 
-from __future__ import annotations
-
 from base64 import b64encode
 from dataclasses import dataclass
 from urllib.parse import unquote_to_bytes, urlsplit

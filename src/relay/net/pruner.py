@@ -5,8 +5,6 @@ all, and its next request would block the event loop while they close. libcurl h
 this module starts a transfer that fails before it can resolve a name or open a socket.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable

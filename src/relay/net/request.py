@@ -5,8 +5,6 @@ framing: line breaks and HTTP's own framing headers. Every header is sent on exa
 empty.
 """
 
-from __future__ import annotations
-
 import re
 
 FRAMING_HEADERS = frozenset(

@@ -9,8 +9,6 @@ libcurl's resolver is not used, because it has twenty threads and ten unresponsi
 honors the hosts file and resolves `localhost` itself.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections import OrderedDict

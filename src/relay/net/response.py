@@ -4,8 +4,6 @@ The lines can include informational responses and trailers, which are skipped. P
 number and size of the lines.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 import re

@@ -5,8 +5,6 @@ Host header, SNI and certificate verification. The pinned addresses are part of 
 connection to an outdated address is not reused.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ has no option for OpenSSL's `SSL_MODE_RELEASE_BUFFERS`, and pycurl does not expo
 module registers an `ex_data` constructor, which OpenSSL calls for each new context. It sets that mode and nothing else.
 """
 
-from __future__ import annotations
-
 import ctypes
 from functools import cache
 

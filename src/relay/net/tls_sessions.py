@@ -7,8 +7,6 @@ Resuming skips the check of the certificate's dates, and yields a new session th
 chain, each cache is replaced within an hour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from zlib import crc32
 

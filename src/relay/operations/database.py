@@ -1,7 +1,5 @@
 """Start the embedded database, if needed, for commands that access it directly."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager

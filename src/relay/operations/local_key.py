@@ -4,8 +4,6 @@ Operators use this command to create the first key, or to regain access after lo
 beyond those of direct database access.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Collection

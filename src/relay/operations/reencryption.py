@@ -4,8 +4,6 @@ An older key is then marked as retired, which means that no process can need it 
 not retired, because the operator may be about to switch to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from uuid import UUID

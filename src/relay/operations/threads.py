@@ -3,8 +3,6 @@
 Python waits for an ordinary executor's threads at exit, so one hung call would prevent a command from ending.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from threading import Thread

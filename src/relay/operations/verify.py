@@ -11,8 +11,6 @@ The scan is safe to interrupt and to run on a live system. It ignores events add
 The store calls the violations that it finds `faults`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from datetime import date, timedelta

@@ -1,7 +1,5 @@
 """Create a file that occupies disk space."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

@@ -3,8 +3,6 @@
 The restriction is a seccomp filter: a small BPF program that the kernel runs before each system call.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

@@ -1,7 +1,5 @@
 """Import a library when it is first used, so that processes that never use it do not pay for it."""
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 from importlib.util import find_spec

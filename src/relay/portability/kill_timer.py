@@ -7,8 +7,6 @@ after a delay. That thread cannot run during a pause, so a resumed process alway
 Without glibc, the timer counts CPU time. It then misses a process that sleeps while it holds the GIL.
 """
 
-from __future__ import annotations
-
 import ctypes
 import faulthandler
 import math

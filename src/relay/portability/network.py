@@ -1,7 +1,5 @@
 """TCP options and counters, and this machine's addresses."""
 
-from __future__ import annotations
-
 import re
 import socket
 import sys

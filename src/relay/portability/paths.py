@@ -4,8 +4,6 @@
 unknown, for example if the user may not enter a directory on the way.
 """
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

@@ -6,8 +6,6 @@ An idle socket is a pooled connection that no request is using. Its owner may cl
 descriptor may then be reused. A poller never reports such a descriptor.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

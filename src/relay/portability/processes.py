@@ -1,7 +1,5 @@
 """Read the process table with psutil, and change this process's entry in it."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import shutil

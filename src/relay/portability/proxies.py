@@ -1,7 +1,5 @@
 """Find the proxy for one URL by the standard library's rules. The Python client has the same rules."""
 
-from __future__ import annotations
-
 import os
 from typing import NamedTuple
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """This machine's CPUs and memory, and this process's limits."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import platform

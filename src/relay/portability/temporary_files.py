@@ -1,7 +1,5 @@
 """Find a place for temporary files that do not count toward the memory limit."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Create TLS client contexts that also accept private certificate authorities."""
 
-from __future__ import annotations
-
 import ssl
 
 

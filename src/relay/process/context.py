@@ -1,7 +1,5 @@
 """The resources that a worker process receives."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable

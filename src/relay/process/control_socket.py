@@ -5,8 +5,6 @@ side detects the other's exit because the kernel closes the socket. If the paren
 its stop timeout.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import socket

@@ -1,7 +1,5 @@
 """Errors that stop a process from starting or continuing. Each message is one line and says what to do."""
 
-from __future__ import annotations
-
 import sys
 
 

@@ -7,8 +7,6 @@ That thread cannot run while C code holds the GIL. It therefore also keeps postp
 in that case. Neither exit runs any cleanup, so the next start recovers as it does after `kill -9`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -4,8 +4,6 @@ The role starts and stops within the same timeouts as a worker, and is canceled 
 restarts it. If it crashes, the command fails, so that the command's supervisor restarts the whole process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

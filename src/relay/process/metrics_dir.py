@@ -5,8 +5,6 @@ service starts. Every process that uses a directory holds a shared lock on it, s
 stale.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil

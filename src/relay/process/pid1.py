@@ -4,8 +4,6 @@ PID 1 must reap orphaned processes, and it receives only the signals for which i
 forks: the parent forwards signals and reaps orphans, and the child runs the service.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 from types import FrameType

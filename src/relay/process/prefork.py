@@ -8,8 +8,6 @@ Workers that are not forked start as new programs. This applies to replacements,
 and to all workers on systems other than Linux.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

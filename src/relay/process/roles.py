@@ -1,7 +1,5 @@
 """Worker roles, and how long each may take to start and stop."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

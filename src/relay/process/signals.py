@@ -4,8 +4,6 @@ The first SIGINT, SIGTERM or SIGHUP starts a graceful shutdown, and a later one 
 when `until_interrupted` returns, and signals after that are ignored.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from collections.abc import Callable, Coroutine

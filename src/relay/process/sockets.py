@@ -3,8 +3,6 @@
 Ports are bound first, so a port conflict fails before anything else has started.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 

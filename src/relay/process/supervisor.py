@@ -4,8 +4,6 @@ A loop that fails is restarted with exponential backoff of up to `MAX_RESTART_SE
 event. An unavailable or busy database is reported as a delay. Any other exception is reported as a crash.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 

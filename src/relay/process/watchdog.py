@@ -5,8 +5,6 @@ counts its own checks instead of reading a clock. If both processes are suspende
 one check.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 HEARTBEAT_SECONDS = 1.0

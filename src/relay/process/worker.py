@@ -5,8 +5,6 @@ SIGTERM, or when the parent exits, the worker finishes its work in progress with
 reports the reason to its parent.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -5,8 +5,6 @@ worker that exits while the pool is running is restarted within `MAX_RESTART_SEC
 restarted too. All workers have exited by the time `stop` returns.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -4,8 +4,6 @@ It reads requests from stdin, responds on stdout, and exits when stdin closes. P
 kernel CPU timer kills the process when a request takes too long.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import signal

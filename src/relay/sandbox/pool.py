@@ -9,8 +9,6 @@ replace it. Every request finishes, and none affects another's result.
 Previews and examples have a third worker, so that they neither delay real events nor move a tenant to the slow worker.
 """
 
-from __future__ import annotations
-
 import hashlib
 import logging
 from collections.abc import AsyncIterator, Sequence

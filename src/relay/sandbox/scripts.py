@@ -8,8 +8,6 @@ Scripts are spread over four workers, so that slow ones do not delay the others:
 - The runaway worker runs scripts that recently exceeded a limit, where they delay only each other.
 """
 
-from __future__ import annotations
-
 import logging
 from codecs import BOM_UTF8
 from collections.abc import AsyncIterator

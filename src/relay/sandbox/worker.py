@@ -1,7 +1,5 @@
 """The child process that compiles schemas and validates payloads."""
 
-from __future__ import annotations
-
 import signal
 import sys
 import time

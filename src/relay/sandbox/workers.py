@@ -3,8 +3,6 @@
 A worker starts on first use and restarts after it exits. Tenants take turns. No request affects another's result.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

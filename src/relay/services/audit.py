@@ -1,7 +1,5 @@
 """Read the audit log. An organization can also read its customers' entries, and an operator can read all."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic import Field

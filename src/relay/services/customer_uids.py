@@ -3,8 +3,6 @@
 A model opts in by declaring `tenant_uid: TenantUid = None` beside its `tenant`. The router then calls `add_uids`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated, Any
 

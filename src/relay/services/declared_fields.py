@@ -1,7 +1,5 @@
 """Build the fields of API models from the declarations of endpoint options and tenant settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Annotated, Any, cast

@@ -1,7 +1,5 @@
 """The `hmac` object, which describes a signature that a source verifies or that an endpoint sends."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic import Field

@@ -6,8 +6,6 @@ would give, so the permissions, audit entries and limits are the same. Only IDs 
 tenants, so names are never looked up.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from uuid import UUID
 

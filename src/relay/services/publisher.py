@@ -1,7 +1,5 @@
 """The interface through which use cases append events to the journal. The gateway implements it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime

@@ -7,8 +7,6 @@ The `journal` check asks the `QuorumBarrier` whether enough standby servers conf
 needs no standby, but PostgreSQL itself may be configured with synchronous standbys. The check then covers those.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial

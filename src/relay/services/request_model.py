@@ -9,8 +9,6 @@ hold a million of them. These rules bound that work without rejecting any valid 
 - A field whose own validator reads nested values is annotated with `could_fit_in`, which limits their number.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from itertools import islice
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Find receipts, endpoints and customers in all the tenants that the caller can act in."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass

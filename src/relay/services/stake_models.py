@@ -1,7 +1,5 @@
 """The API's form of a stake."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from relay.services.response_model import ResponseModel

@@ -1,7 +1,5 @@
 """Return what an API operation would put at stake, without running it. The `relay` command asks from this."""
 
-from __future__ import annotations
-
 from typing import Any, Literal, assert_never
 
 from pydantic import Field

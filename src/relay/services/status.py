@@ -1,7 +1,5 @@
 """Report whether this process is ready. Readiness is public, so it requires no authentication."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from relay.domain.disk import DiskState

@@ -1,7 +1,5 @@
 """Shrink the HTTP pool's default size to fit the memory limit. A configured size only gets a warning."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from relay.portability.resources import usable_memory

@@ -4,8 +4,6 @@ A parser raises `ValueError` for invalid text. Users see the type's `expected` d
 which could contain a secret. For every type that is not secret, `parse(show(value)) == value`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

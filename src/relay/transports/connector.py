@@ -5,8 +5,6 @@ module or package named `connector`, which is its only part that may do I/O. The
 inside the `connect` function that it passes to `prepare_messages`, so unused client libraries are never loaded.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection
 from typing import Protocol

@@ -7,8 +7,6 @@ field without a default is required. A `Secret` is stored encrypted and shown as
 To reject a combination of fields, raise `ValueError` in `__post_init__`, with a message that quotes no value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import MISSING, dataclass, fields, replace
 from enum import StrEnum

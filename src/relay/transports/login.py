@@ -1,7 +1,5 @@
 """The `login` credential, which message brokers share."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Annotated

@@ -5,8 +5,6 @@ script's variables, and to the headers and URL that a script sets. A credential 
 end of the stored text. Base64 and hexadecimal forms are detected only in a script's messages and previews.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64decode, b64encode, urlsafe_b64encode

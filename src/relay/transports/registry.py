@@ -1,7 +1,5 @@
 """The list of transports. To add one, write its driver and register it here."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Apply a script's output to a delivery, so that its transport builds and signs the request as usual."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 

@@ -13,8 +13,6 @@ A connection is never shed while it serves an authenticated request. After that,
 more than `SMALL_BYTES`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections import OrderedDict, deque

@@ -3,8 +3,6 @@
 Each URL contains a digest of the files, so browsers can cache it forever. Pages load nothing from other hosts.
 """
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass
 from functools import cached_property

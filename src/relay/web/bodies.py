@@ -5,8 +5,6 @@ authenticated requests share `MAX_BUFFERED_BYTES` of memory. `relay.web.anonymou
 requests. If a response is sent before the body has been read, the connection is closed.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 from collections import Counter

@@ -4,8 +4,6 @@ The status is sent before the file is read, so it cannot report a failure. A fai
 instead, and without the last HTTP chunk, which clients report as an incomplete transfer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import codecs
 import logging

@@ -4,8 +4,6 @@ A code's meaning and status never change. A document reveals no internals, and i
 form.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Serve HEAD requests with GET routes. The HTTP server leaves out the body."""
 
-from __future__ import annotations
-
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 _WAS_HEAD = "relay.was_head"

@@ -3,8 +3,6 @@
 A body must be RFC 8259 JSON in UTF-8 without a byte order mark. Anything else raises `ProblemError`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import lru_cache

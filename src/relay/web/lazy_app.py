@@ -1,7 +1,5 @@
 """Import and build an app in a thread, so that the event loop keeps serving other requests."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys

@@ -3,8 +3,6 @@
 An unexpected exception is logged and returned as `internal`, without any of its details.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Mapping
 

@@ -1,7 +1,5 @@
 """Tell a client why the database could not serve its request."""
 
-from __future__ import annotations
-
 from relay.store.db.errors import (
     CannotWrite,
     DiskFull,

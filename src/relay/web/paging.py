@@ -5,8 +5,6 @@ appears twice when rows are inserted or deleted concurrently. A cursor is valid 
 produced it.
 """
 
-from __future__ import annotations
-
 import hashlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Callable, Sequence

@@ -5,8 +5,6 @@ removes the prefix from each request, unless the proxy already has, and adds it 
 cookies. To build an absolute URL, start with `base_url`.
 """
 
-from __future__ import annotations
-
 import re
 from urllib.parse import urlsplit
 

@@ -4,8 +4,6 @@ Otherwise a misplaced `dry_run` would run the action, a misspelled filter would 
 would be silently ignored.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from difflib import get_close_matches

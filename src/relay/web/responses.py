@@ -1,7 +1,5 @@
 """An HTTP response as a plain value."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 Headers = tuple[tuple[bytes, bytes], ...]

@@ -1,7 +1,5 @@
 """Name the right route when a caller guesses a path from the manual's words, such as `/v1/customers`."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

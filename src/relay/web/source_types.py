@@ -3,8 +3,6 @@
 Both the gateway and `relay forward` use this.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Format timestamps for responses: RFC 3339 in UTC with milliseconds. The strings sort chronologically."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import msgspec

@@ -1,7 +1,5 @@
 """Reject a request with a `Relay-` header that its route would ignore, so that a typo cannot drop an option."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from difflib import get_close_matches

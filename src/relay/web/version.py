@@ -1,7 +1,5 @@
 """Name Relay's version in the responses to authenticated requests, so that a command can tell an older server."""
 
-from __future__ import annotations
-
 from starlette.types import Scope
 
 from relay import __version__

@@ -1,7 +1,5 @@
 """Describe the status of backups for the console, `relay doctor` and notices."""
 
-from __future__ import annotations
-
 from relay.domain.backups import BackupState, BackupStatus
 from relay.wording.durations import format_duration
 

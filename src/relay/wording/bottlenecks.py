@@ -3,8 +3,6 @@
 A `BacklogLimited` notice has the limit, the backlog's size, and a command that raises the limit.
 """
 
-from __future__ import annotations
-
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
 from relay.wording.durations import format_duration
 

@@ -4,8 +4,6 @@ A uid is unique only within its organization, and only that organization's keys 
 and JSON therefore have IDs, which are replaced when the reader is known.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Callable

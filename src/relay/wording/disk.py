@@ -1,7 +1,5 @@
 """Describe the space on the embedded database's volume."""
 
-from __future__ import annotations
-
 from relay.domain.disk import MIB, DiskState
 from relay.domain.plurals import count_of
 

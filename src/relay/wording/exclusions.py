@@ -1,7 +1,5 @@
 """Explain why endpoints do not get an event."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

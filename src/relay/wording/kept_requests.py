@@ -1,7 +1,5 @@
 """Describe the retry of a source's kept requests that follows a change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

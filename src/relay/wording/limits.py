@@ -1,7 +1,5 @@
 """Explain why Relay is not sending deliveries to an endpoint."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from relay.wording.causes import cause

@@ -1,7 +1,5 @@
 """Describe missing database standbys for the list of problems, `relay doctor` and notices."""
 
-from __future__ import annotations
-
 from relay.domain.quorum import Redundancy
 
 END_TITLE = "The database has a spare standby again"

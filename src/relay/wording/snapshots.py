@@ -1,7 +1,5 @@
 """Describe an old database snapshot for the console, `relay doctor` and notices."""
 
-from __future__ import annotations
-
 from relay.domain.snapshots import OldSnapshot
 from relay.wording.durations import format_duration
 

@@ -1,7 +1,5 @@
 """Tests for comparing the gateway's clock with the database's."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Tests for the dispatcher's health and metrics routes."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.app.wiring.dispatcher_http import dispatcher_http

@@ -1,7 +1,5 @@
 """Tests for the egress policy that the gateway and the dispatcher build from settings."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address, ip_network
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for discovering this machine's IP addresses."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for the statistics buffer, which writes every count exactly once in the background."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tests for looking up resources by ID or name."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.cli.conftest import Shell, only_line

@@ -1,7 +1,5 @@
 """Tests that commands trust the CA bundle from the environment, including for localhost."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

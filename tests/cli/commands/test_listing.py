@@ -1,7 +1,5 @@
 """Tests for the commands that list and watch: filters, cursors, limits and terminal output."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for the `relay top` overview, computed from fixed metrics text."""
 
-from __future__ import annotations
-
 import re
 from math import inf
 

@@ -1,7 +1,5 @@
 """Tests that output works with any stream and locale, and that an output error never hides a successful change."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

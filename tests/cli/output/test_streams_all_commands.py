@@ -4,8 +4,6 @@ The exit code reports whether the operation succeeded. Unusual text from the ser
 an error.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -1,7 +1,5 @@
 """Tests for terminal output at different widths. Values that users copy are never split across lines."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

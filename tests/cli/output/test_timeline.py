@@ -1,7 +1,5 @@
 """Tests for rendering a receipt's timeline, using fixed receipts."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from typing import Any

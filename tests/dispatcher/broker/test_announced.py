@@ -1,7 +1,5 @@
 """The leader's record of announced deliveries: selecting new ones, forgetting old ones, and bounding the total."""
 
-from __future__ import annotations
-
 import dataclasses
 from datetime import UTC, datetime
 from uuid import UUID

@@ -1,7 +1,5 @@
 """The dispatcher falls back to polling, with few mode changes, when a real broker fails intermittently."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterator

@@ -3,8 +3,6 @@
 The database is real. The broker is the in-memory one, which passes the same conformance suite as Redis.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """The messages that a consumer has read but not acknowledged."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.broker import Message

@@ -1,7 +1,5 @@
 """Switching between the broker and polling, using a fake clock."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.dispatcher.broker.mode import MAX_COOLDOWN_SECONDS, MIN_COOLDOWN_SECONDS, STABLE_SECONDS, BrokerMode

@@ -3,8 +3,6 @@
 Nothing reads the stream unless a test does so explicitly.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """A consumer tries to claim every delivery that it reads, even when the broker supplies ids faster than it claims."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """How many of a saturated endpoint's deliveries a consumer keeps, and how often it passes on the rest."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Explicit acks: a 2xx does not complete a delivery, and unacknowledged deliveries are sent again."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from relay.dispatcher.maintenance import ack_timeouts

@@ -1,7 +1,5 @@
 """The pacing of loops whose queries slow down while an old snapshot prevents vacuuming."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The partition maintenance loop."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import asyncpg

@@ -1,7 +1,5 @@
 """The pruner loop."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.telemetry.events import Loop, LoopSucceeded

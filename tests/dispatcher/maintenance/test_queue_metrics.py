@@ -1,7 +1,5 @@
 """One process reports the queue metrics, and it stops as soon as it loses the lock."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Retention in dispatchers that are also delivering, or are blocked by other sessions."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any

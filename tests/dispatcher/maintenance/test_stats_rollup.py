@@ -1,7 +1,5 @@
 """The stats rollup loop produces daily rows and blocks no other loop."""
 
-from __future__ import annotations
-
 import asyncpg
 import pytest
 

@@ -1,7 +1,5 @@
 """Run a dispatcher beside hanging receivers, and count the deliveries that it finishes."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace

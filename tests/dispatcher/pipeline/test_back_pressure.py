@@ -1,7 +1,5 @@
 """Failing outcome writes limit claiming and sending, but only while the failure lasts."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

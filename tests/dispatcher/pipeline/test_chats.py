@@ -1,7 +1,5 @@
 """Delivery to chat endpoints, using a real database, real sockets and rate-limited fakes of the platforms."""
 
-from __future__ import annotations
-
 import json
 import logging
 from contextlib import AsyncExitStack

@@ -1,7 +1,5 @@
 """The concurrency window that one process gives each endpoint."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.dispatcher.pipeline.endpoint_queues import (

@@ -3,8 +3,6 @@
 Each test runs with and without a broker. With one, deliveries are enqueued only after the broker is active.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections import Counter

@@ -1,7 +1,5 @@
 """Backlogs that meet a receiver's rate limit, with two dispatchers, real sockets and the fakes of the platforms."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Concurrency slots are acquired and released correctly, however a delivery ends."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Under concurrent endpoint changes, every delivery finishes, no slot leaks and nothing deadlocks."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack

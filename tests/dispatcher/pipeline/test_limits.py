@@ -1,7 +1,5 @@
 """Endpoint limits under a running dispatcher: releasing claims, avoiding busy loops, and counting failures."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Sending while the quorum is available, lost and regained, using three real servers and a real receiver."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Attempts that succeed at the endpoint but cannot be recorded."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryStatus

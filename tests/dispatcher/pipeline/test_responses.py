@@ -1,7 +1,5 @@
 """The outcome of each kind of response, from the receiver's bytes to the stored delivery and attempt."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 import time

@@ -1,7 +1,5 @@
 """The order in which claims visit endpoints."""
 
-from __future__ import annotations
-
 from collections import Counter
 from uuid import UUID
 

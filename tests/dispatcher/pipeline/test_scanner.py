@@ -1,7 +1,5 @@
 """When the queue is scanned, and when scans are narrow, on a fake clock."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.dispatcher.pipeline.scanner import MIN_INTERVAL_SECONDS, Scanner

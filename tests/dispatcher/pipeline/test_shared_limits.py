@@ -1,7 +1,5 @@
 """Claims under a limit that endpoints share. The tests set the bucket's rows, so they do not depend on timing."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.delivery.outcome import DeferralReason

@@ -1,7 +1,5 @@
 """A wakeup fires on time and never loses a notification."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

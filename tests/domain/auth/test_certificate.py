@@ -1,7 +1,5 @@
 """Which names in a client certificate can identify a source."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Scopes, and how presented credentials map to an identity."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Tests for the secrets that an operator may choose as an API key."""
 
-from __future__ import annotations
-
 import base64
 import random
 import string

@@ -1,7 +1,5 @@
 """Verifying signed incoming requests."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from uuid import UUID

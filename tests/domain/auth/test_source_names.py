@@ -1,7 +1,5 @@
 """Validation of source names, key names and tenant ids."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

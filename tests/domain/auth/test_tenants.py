@@ -1,7 +1,5 @@
 """Tests for the rules of tenants."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.auth.audit import FieldChange, tenant_changes

@@ -1,7 +1,5 @@
 """Response snippets and summaries that are stored with an attempt."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """The rule by which tenants share slots and memory."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Endpoint health statistics: the time window, success rates, time buckets and failure groups."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from uuid import UUID
 

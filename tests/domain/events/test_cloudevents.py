@@ -1,7 +1,5 @@
 """Validation of CloudEvents attributes."""
 
-from __future__ import annotations
-
 import re
 from hashlib import sha256
 from urllib.parse import quote

@@ -1,7 +1,5 @@
 """Building a verification report, which stays bounded in size."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Which JSON Schemas are accepted, and their estimated validation cost."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

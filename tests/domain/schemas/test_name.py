@@ -1,7 +1,5 @@
 """Parsing schema names and versions."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.schemas.name import (

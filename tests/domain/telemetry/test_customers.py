@@ -1,7 +1,5 @@
 """Tests for the rule that decides whether a failure is widespread."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.telemetry.customers import CustomerActivity, CustomerGroup, customer_activity, installation_activity

@@ -1,7 +1,5 @@
 """The delay between polls that can become expensive."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.telemetry.maintenance import poll_delay

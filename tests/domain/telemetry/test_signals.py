@@ -1,7 +1,5 @@
 """Thresholds, percentiles and normal ranges of the three signals."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -3,8 +3,6 @@
 `Browser` keeps cookies and CSRF tokens but runs no JavaScript, so anything that it can do works without scripts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time

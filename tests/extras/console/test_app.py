@@ -1,7 +1,5 @@
 """Test the behavior that all pages share: headers, static assets, error pages and notices."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import re

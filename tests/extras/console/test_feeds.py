@@ -1,7 +1,5 @@
 """Test live feeds: shared polling, broadcasting and ending streams."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any

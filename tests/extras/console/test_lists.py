@@ -1,7 +1,5 @@
 """Test URL filters and pagination links."""
 
-from __future__ import annotations
-
 import pytest
 from starlette.datastructures import QueryParams
 

@@ -1,7 +1,5 @@
 """Path parameters cannot reach another resource."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.extras.console.harness import Browser, ConsoleHarness

@@ -1,7 +1,5 @@
 """Test that pages reject unknown query parameters, so that a misspelled filter cannot select everything."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

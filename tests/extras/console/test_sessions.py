@@ -1,7 +1,5 @@
 """Test the console's authentication, sessions and CSRF protection."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.extras.console.harness import HOST, Browser, ConsoleHarness

@@ -1,7 +1,5 @@
 """A `relay admin loadtest bench` report that meets every target, and helpers that vary it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

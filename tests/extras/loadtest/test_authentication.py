@@ -1,7 +1,5 @@
 """Tests for authenticating load-test requests."""
 
-from __future__ import annotations
-
 import json
 import time
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Tests for the verdicts and JSON field names of the `relay admin loadtest bench` report."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Tests that the load generator's HTTP client reports exactly one result for each request."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -1,7 +1,5 @@
 """Tests for selecting the samples that determine a load's cost."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.extras.loadtest.measurement.costs import UsageRecorder, UsageSample

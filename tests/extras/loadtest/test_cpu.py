@@ -1,7 +1,5 @@
 """Tests for measuring the CPU time of processes."""
 
-from __future__ import annotations
-
 import os
 
 from relay.extras.loadtest.measurement.cpu import child_seconds, tree_seconds

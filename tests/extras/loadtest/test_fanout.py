@@ -1,7 +1,5 @@
 """Tests for the fan-out report's ratios and verdict."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

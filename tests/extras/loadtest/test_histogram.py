@@ -1,7 +1,5 @@
 """Tests for latency histograms. The reference encodings come from HdrHistogram's Python implementation."""
 
-from __future__ import annotations
-
 import base64
 import zlib
 

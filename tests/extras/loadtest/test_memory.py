@@ -1,7 +1,5 @@
 """Tests for measuring memory use and growth."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

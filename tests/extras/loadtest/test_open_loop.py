@@ -1,7 +1,5 @@
 """Tests for the event bodies that the load generator posts."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 

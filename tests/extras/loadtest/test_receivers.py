@@ -1,7 +1,5 @@
 """Tests for configuring receiver behavior in a load test."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.extras.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare, parse_share

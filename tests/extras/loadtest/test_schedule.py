@@ -1,7 +1,5 @@
 """Tests for the load generator's request schedule."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Tests for the steady load test: its options, loss accounting and a short end-to-end run."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Tests for the tuning sweep: its steps, results, advice and a short end-to-end run."""
 
-from __future__ import annotations
-
 import os
 import pty
 import signal

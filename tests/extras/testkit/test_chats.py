@@ -1,7 +1,5 @@
 """Tests that the fake chat APIs return the real services' errors and do not store tokens."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Test that the shared macros keep text as text, and format ids and times."""
 
-from __future__ import annotations
-
 from html import unescape
 
 import pytest

@@ -3,8 +3,6 @@
 It wires the parts together as `relay.app` does, with real clocks.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Helpers for reading the OpenAPI document."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

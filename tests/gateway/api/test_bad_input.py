@@ -1,7 +1,5 @@
 """Tests for invalid input: it returns a problem document with a stable code and leaves no partial writes."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests for CSRF and DNS rebinding protection while Relay has no API key."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.gateway.api.harness import JSON, Harness

@@ -1,7 +1,5 @@
 """Tests for the health, readiness and metrics routes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import threading

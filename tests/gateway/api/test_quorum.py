@@ -1,7 +1,5 @@
 """Tests for writes and readiness on a three-server cluster whose standbys freeze and recover."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 

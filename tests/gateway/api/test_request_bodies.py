@@ -1,7 +1,5 @@
 """Tests for the encoding and size rules of every operation that takes a body."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.extras.config_files.size import MAX_CONFIG_BYTES

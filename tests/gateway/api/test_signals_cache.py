@@ -1,7 +1,5 @@
 """Tests for the signals cache: concurrent callers share a read, and expensive reads are cached longer."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

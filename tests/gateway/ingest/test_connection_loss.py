@@ -1,7 +1,5 @@
 """Tests for a database connection that dies silently: the request times out, and a retry stores one event."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Tests for routing rules that change while events arrive, on a real database."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 

@@ -1,7 +1,5 @@
 """Tests for validating payloads against the schema of their event type."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

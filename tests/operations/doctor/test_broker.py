@@ -1,7 +1,5 @@
 """Tests for the broker checks of `relay doctor`, using a real server."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Tests for `relay doctor`. Where possible, each test causes the real failure that it checks for."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

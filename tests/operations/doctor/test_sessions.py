@@ -1,7 +1,5 @@
 """Tests for the connection and lock checks of `relay doctor`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager

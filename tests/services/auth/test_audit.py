@@ -1,7 +1,5 @@
 """Tests for the audit log: each change gets one immutable entry that names its actor, and nothing else gets one."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Tests for the key, source and tenant routes, and for the permissions of each scope."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from dataclasses import replace

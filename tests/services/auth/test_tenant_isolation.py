@@ -1,7 +1,5 @@
 """Tests for tenant isolation: on every route, another tenant's resources behave as if they did not exist."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, get_args
 from urllib.parse import unquote

@@ -1,7 +1,5 @@
 """Tests for creating, reading and changing organizations and their customers."""
 
-from __future__ import annotations
-
 import asyncio
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition

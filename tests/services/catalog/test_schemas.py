@@ -1,7 +1,5 @@
 """Tests for the schema catalog routes."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

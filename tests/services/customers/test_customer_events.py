@@ -1,7 +1,5 @@
 """Tests for sending events to an organization's customers."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 

@@ -3,8 +3,6 @@
 The requests come from the document's examples, so a new route is covered without a change to this file.
 """
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

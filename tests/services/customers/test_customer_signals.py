@@ -1,7 +1,5 @@
 """Tests for the customers in an organization's signals."""
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import replace
 

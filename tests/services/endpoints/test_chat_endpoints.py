@@ -1,7 +1,5 @@
 """Tests for chat endpoints: required fields, unsupported options, and token secrecy."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for conditional endpoint changes with ETag and If-Match."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.gateway.api.harness import JSON, Harness

@@ -1,7 +1,5 @@
 """Tests for `POST /v1/endpoints/{id}/test`, which sends a real event to a single endpoint."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests that event type patterns mean the same in subscriptions, list filters and re-drives."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.gateway.api.harness import Harness

@@ -1,7 +1,5 @@
 """Tests for endpoint health: counts, circuit breaker and rate limit state, and paging."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

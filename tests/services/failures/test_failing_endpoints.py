@@ -1,7 +1,5 @@
 """Tests for disabling endpoints, for the maximum age of deliveries, and for keeping customers out of alerts."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition

@@ -1,7 +1,5 @@
 """Tests for an endpoint's `health`, with its start, cause and next attempt."""
 
-from __future__ import annotations
-
 from tests.gateway.api.harness import ENDPOINTS
 from tests.support.failing import fail, fail_for, gone, succeed, sweep
 

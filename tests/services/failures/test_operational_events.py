@@ -1,7 +1,5 @@
 """Tests for the events that Relay publishes about endpoints and deliveries."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

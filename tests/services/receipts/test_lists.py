@@ -1,7 +1,5 @@
 """Tests for list routes: filters are exact, and paging neither skips nor repeats items during concurrent writes."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta, timezone
 from typing import Any

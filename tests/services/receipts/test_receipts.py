@@ -1,7 +1,5 @@
 """Tests for reading receipts, payloads and deliveries."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for `GET /v1/receipts/{id}/wait`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager

@@ -1,7 +1,5 @@
 """Tests for listing, re-driving and discarding dead letters."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

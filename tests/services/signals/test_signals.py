@@ -1,7 +1,5 @@
 """Tests for `GET /v1/signals`."""
 
-from __future__ import annotations
-
 from tests.gateway.api.harness import Harness
 
 SIGNALS = "/v1/signals"

@@ -1,7 +1,5 @@
 """Create and change sources through the API, and post events with their credentials."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.gateway.api.harness import JSON, Harness

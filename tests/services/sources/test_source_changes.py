@@ -1,7 +1,5 @@
 """Tests for changing a source's authentication methods: changes apply at once and leave no unused secret."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Storing keys, sources and tenants. Concurrent changes are serialized."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable

@@ -1,7 +1,5 @@
 """The schema catalog: schemas are immutable, scoped to a tenant, and versioned."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Connecting with a DSN that lists several hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import tempfile

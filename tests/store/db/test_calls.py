@@ -1,7 +1,5 @@
 """Running statements by name, and mapping their rows."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, make_dataclass
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal

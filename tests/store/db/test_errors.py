@@ -1,7 +1,5 @@
 """Driver errors are translated into the store's exceptions, and operations respect their timeouts."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import traceback

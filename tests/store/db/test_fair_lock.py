@@ -1,7 +1,5 @@
 """Tests for the lock that serves tenants in round-robin order."""
 
-from __future__ import annotations
-
 import asyncio
 
 from relay.store.db.fair_lock import FairLock

@@ -1,7 +1,5 @@
 """Migrations run once, in order, and one process at a time."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """How a pool keeps a connection for its next caller, and shares connections among tenants."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

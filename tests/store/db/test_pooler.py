@@ -1,7 +1,5 @@
 """Connecting through a real PgBouncer in transaction mode, where each transaction may get a different session."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path

@@ -5,8 +5,6 @@ endpoints. The larger one may cost only its extra index levels. Each test uses i
 another test would change the block counts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from dataclasses import dataclass, replace

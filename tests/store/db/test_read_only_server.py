@@ -1,7 +1,5 @@
 """A server becomes read-only and keeps its connections. Later, its address leads to a writable server."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import AsyncExitStack
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """Listing dead letters: paging without gaps or duplicates, filters, and groups."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta

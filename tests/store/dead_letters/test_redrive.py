@@ -1,7 +1,5 @@
 """Re-drives and discards: which deliveries they affect, and their effect on receipts."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 from uuid import UUID

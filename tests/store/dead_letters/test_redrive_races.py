@@ -1,7 +1,5 @@
 """Receipt counters stay correct when re-drives and discards race with other changes, in either order."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Awaitable, Callable, Coroutine

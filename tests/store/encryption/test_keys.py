@@ -1,7 +1,5 @@
 """A process starts only if it can decrypt the secrets of every other process on the database."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

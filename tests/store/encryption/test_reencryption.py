@@ -1,7 +1,5 @@
 """Re-encrypting secrets under a new key: in batches, concurrently, and during rotations."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from typing import Any

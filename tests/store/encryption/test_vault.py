@@ -1,7 +1,5 @@
 """The vault encrypts with the newest key and decrypts with any key."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.auth.secret import Secret

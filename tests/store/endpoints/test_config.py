@@ -1,7 +1,5 @@
 """Creating, updating, pausing, rotating and removing endpoints, with tenant isolation."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from datetime import timedelta

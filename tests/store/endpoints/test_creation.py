@@ -1,7 +1,5 @@
 """Creating an endpoint while other transactions run."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Destinations: the endpoint settings and decrypted secrets that the dispatcher needs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from uuid import UUID
 

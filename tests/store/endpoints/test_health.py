@@ -1,7 +1,5 @@
 """Reading the recent attempts that describe an endpoint's health."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime, timedelta
 from uuid import UUID

@@ -3,8 +3,6 @@
 Every run draws the same cases. `RELAY_TEST_FAST_PATH_SEED=N` draws others.
 """
 
-from __future__ import annotations
-
 import os
 import random
 from dataclasses import replace

@@ -6,8 +6,6 @@ every table are compared in full, so a new table or column must be equal unless 
 One transaction cannot show lock conflicts. The tests in `tests/store/journal` and `tests/store/queue` cover those.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Callable

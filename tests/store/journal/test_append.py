@@ -1,7 +1,5 @@
 """An append is atomic, gapless and byte-exact, and rejects stale snapshots."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A batch keeps its events apart, and a generated event ID is not stored."""
 
-from __future__ import annotations
-
 from relay.store.db.filters import ReceiptFilter
 from relay.store.journal.append import AppendResult
 from relay.store.receipts.listing import HistoryReader

@@ -1,7 +1,5 @@
 """An idempotency key identifies one event and one response."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """Gateways load the routing rules once, then apply changes. Every snapshot is consistent."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace

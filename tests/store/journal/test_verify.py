@@ -1,7 +1,5 @@
 """Verifying a healthy database accounts for every state and for pruned events."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import date
 from uuid import UUID

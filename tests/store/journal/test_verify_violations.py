@@ -1,7 +1,5 @@
 """Corrupt a healthy database in each possible way, and check that verification reports exactly that violation."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator
 from dataclasses import dataclass

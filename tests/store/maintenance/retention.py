@@ -1,7 +1,5 @@
 """Create old events, run retention, and count the rows that remain."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition

@@ -1,7 +1,5 @@
 """The buffers that periodic work and reports read for a large organization in which nothing happens."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

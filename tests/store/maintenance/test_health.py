@@ -1,7 +1,5 @@
 """Heartbeats and database health checks: disk space, connection limits, backlog and WAL."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from urllib.parse import urlsplit

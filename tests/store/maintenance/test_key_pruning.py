@@ -1,7 +1,5 @@
 """Pruning removes expired keys and keeps those that were reused."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 

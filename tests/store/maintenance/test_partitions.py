@@ -1,7 +1,5 @@
 """Daily partitions are created in advance, and for rows that landed in the default partition."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

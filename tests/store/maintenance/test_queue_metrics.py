@@ -1,7 +1,5 @@
 """Queue counts and ages, as measured by the holder of the reporting lock."""
 
-from __future__ import annotations
-
 import json
 import math
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """One process at a time holds the reporting lock, and loses it when its session ends."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Secrets are pruned only once nothing can need them, even during concurrent rotations and sends."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import timedelta
 from uuid import UUID

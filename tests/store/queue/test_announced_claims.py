@@ -1,7 +1,5 @@
 """Claiming for the endpoints of deliveries that a broker announced, and which deliveries are left over."""
 
-from __future__ import annotations
-
 import json
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Publisher election, and the scan for deliveries that are ready to announce."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from uuid import UUID

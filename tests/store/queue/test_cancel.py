@@ -1,7 +1,5 @@
 """A canceled delivery ends without being sent."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

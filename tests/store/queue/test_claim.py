@@ -1,7 +1,5 @@
 """Claiming deliveries: which rows are taken, their leases, and the data returned."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from dataclasses import replace

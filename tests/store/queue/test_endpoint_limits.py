@@ -1,7 +1,5 @@
 """Per-endpoint limits in the claim: rate limits, circuit breakers, holds, and the deferrals that they record."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from dataclasses import replace

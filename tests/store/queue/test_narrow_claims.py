@@ -1,7 +1,5 @@
 """Claims and narrow scans skip the start of each queue. These tests cover what they miss and what they save."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Recording attempts is fenced by the lease token, is idempotent, and closes each receipt once."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Recording a batch again after a lost response returns the result of the first execution."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """The statement for plain successes stores attempts in their deliveries, and takes its locks in the standard order."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Releasing and reaping leases, and dead-lettering the deliveries of removed endpoints."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Stored retry times are jittered, bounded, and never earlier than Retry-After."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Wakeups reach every listener, and a lost connection raises an error."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress

@@ -1,7 +1,5 @@
 """Listing receipts and deliveries: no gaps or duplicates, even during concurrent changes."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """A receipt and its deliveries are read from one snapshot, even while attempts are being recorded."""
 
-from __future__ import annotations
-
 import asyncio
 from uuid import UUID
 

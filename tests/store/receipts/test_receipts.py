@@ -1,7 +1,5 @@
 """Reading receipts, deliveries and attempts, with tenant isolation."""
 
-from __future__ import annotations
-
 import hashlib
 
 from relay.domain import ids

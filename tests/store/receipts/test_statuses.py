@@ -1,7 +1,5 @@
 """Summaries of events' progress."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

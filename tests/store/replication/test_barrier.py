@@ -1,7 +1,5 @@
 """The replication barrier: confirmation, cleanup of waiting sessions, and outages."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 

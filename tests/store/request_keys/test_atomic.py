@@ -1,7 +1,5 @@
 """Idempotency keys for re-drives and discards: a repeated request does nothing and gets the first response."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from uuid import UUID

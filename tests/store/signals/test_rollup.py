@@ -1,7 +1,5 @@
 """Rolling per-minute signals up into days, and pruning them."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, date, datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Reading signals: values are exact and scoped to one tenant."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Mapping

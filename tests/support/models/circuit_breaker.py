@@ -1,7 +1,5 @@
 """A model of the circuit breaker that SQL statements implement. Times are seconds on the database's clock."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from uuid import UUID
 

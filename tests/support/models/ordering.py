@@ -1,7 +1,5 @@
 """A simple model of one endpoint's ordered deliveries."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 ACTIVE = ("ready", "in_flight")

@@ -6,8 +6,6 @@ backward jump of the clock refills the bucket. Without such a jump, at most `bur
 any `t` seconds.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 CLOCK_RESET_SECONDS = 60.0

@@ -10,8 +10,6 @@ JSON, and runs until stdin closes. Each path is a separate hook:
 `receiver.mjs` is the JavaScript equivalent.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

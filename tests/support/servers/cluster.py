@@ -8,8 +8,6 @@ A failover promotes the standby that has received the most WAL, so it keeps ever
 no process or directory behind.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import shutil

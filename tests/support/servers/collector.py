@@ -1,7 +1,5 @@
 """An OTLP span collector on loopback that parses requests with the official protobuf definitions."""
 
-from __future__ import annotations
-
 import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

@@ -4,8 +4,6 @@ It runs on the test's event loop and knows a little of the wire protocol. Parse 
 that `commit` is a simple query. The response ends with ReadyForQuery, which the server sends after the commit.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

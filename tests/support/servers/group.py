@@ -1,7 +1,5 @@
 """Run superuser queries on a group of named PostgreSQL servers."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from typing import Any
 

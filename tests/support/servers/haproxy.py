@@ -1,7 +1,5 @@
 """Run HAProxy with the configuration in ``ops/haproxy``."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -4,8 +4,6 @@ It runs on the test's event loop. A request becomes available once its whole bod
 until the test responds.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@
 Use both only on the event loop that created them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

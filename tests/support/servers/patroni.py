@@ -5,8 +5,6 @@ two files from `ops/patroni`, with local addresses and directories in the node-s
 left behind.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -5,8 +5,6 @@ be forwarded. It never modifies the traffic. It has its own thread and event loo
 running.
 """
 
-from __future__ import annotations
-
 import asyncio
 import struct
 import threading

@@ -1,7 +1,5 @@
 """Run PgBouncer in front of a test database, with the configuration from `ops/pgbouncer`."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

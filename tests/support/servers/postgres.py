@@ -6,8 +6,6 @@ option.
 They run the bundled PostgreSQL. `RELAY_TEST_POSTGRES=15` selects that major version instead.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

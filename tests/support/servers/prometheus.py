@@ -4,8 +4,6 @@ It uses `ops/prometheus` with different target addresses and a shorter scrape in
 minutes passes `RuleOverrides` to shorten the rules' durations and change their thresholds.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Find the Prometheus and promtool executables."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

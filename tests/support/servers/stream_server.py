@@ -3,8 +3,6 @@
 A missing server skips the test, or fails it with `CI=true`. The servers persist nothing, so each start is empty.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

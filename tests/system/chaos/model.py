@@ -4,8 +4,6 @@ Operations race with deliveries, so the model does not predict each attempt. It 
 must exist, which settings they may use, and why Relay may give each one up. The checks apply the guides' rules to that.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import contextmanager
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Set up and use chat endpoints through the CLI. The testkit receiver stands in for the platforms."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Send and receive CloudEvents through Relay with the official Python SDK, and check trace context propagation."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 from uuid import uuid4

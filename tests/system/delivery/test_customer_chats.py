@@ -1,7 +1,5 @@
 """An organization's script for its customers' chats, with a real gateway and dispatcher and simulated platforms."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Rate limits, circuit breakers and pauses hold across several real dispatchers, and lose no deliveries."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import time

@@ -1,7 +1,5 @@
 """One event fans out to a thousand endpoints. Four dispatcher and two gateway workers record the acks concurrently."""
 
-from __future__ import annotations
-
 import asyncio
 
 import httpx

@@ -1,7 +1,5 @@
 """Limits on delivery loops and on payload size."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterator, Mapping

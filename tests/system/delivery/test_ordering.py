@@ -1,7 +1,5 @@
 """Relay delays deliveries only for an ordered endpoint. Other receivers can restore the order from its headers."""
 
-from __future__ import annotations
-
 from tests.support.installation import add_endpoint, eventually, post
 from tests.support.producer import Event, Producer
 from tests.support.servers.manual_receiver import ManualReceiver

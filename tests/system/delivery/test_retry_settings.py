@@ -1,7 +1,5 @@
 """The retry settings in the environment determine the attempts that an endpoint receives."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.installation import add_endpoint, eventually

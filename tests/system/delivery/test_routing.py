@@ -1,7 +1,5 @@
 """A new endpoint gets events as soon as its creation returns, and an event's fan-out is stored atomically."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from itertools import count

@@ -3,8 +3,6 @@
 `make bench ONLY=idle` measures what an idle installation costs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """The console on real gateways: disabling it, sharing sessions between workers, and closing streams on shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """On SIGTERM, work in progress is finished or released, no accepted event is lost, and the exit status is 0."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 

@@ -1,7 +1,5 @@
 """Long polls and rolling restarts behind the load balancer in ``ops/haproxy``."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 PgBouncer has only two server connections, so nearly every transaction runs in a different session.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 PID 1 receives only the signals that it handles, and it inherits all orphaned processes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -3,8 +3,6 @@
 Each shard has its own database, gateway and dispatcher. They share only the encryption keys.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Of the units' sandboxing, only the parts that a process can enable for itself ar
 MemoryDenyWriteExecute.
 """
 
-from __future__ import annotations
-
 import ctypes
 import signal
 import subprocess

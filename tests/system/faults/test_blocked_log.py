@@ -1,7 +1,5 @@
 """A blocked log pipe does not block ingest, delivery or shutdown."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

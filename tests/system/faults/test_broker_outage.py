@@ -1,7 +1,5 @@
 """No delivery is lost when the broker or dispatchers fail under load."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import time

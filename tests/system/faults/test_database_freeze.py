@@ -4,8 +4,6 @@ Every request gets a 503 while the database is still frozen, and a retry with th
 gateway's tests check the exact timeouts with a fake clock.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from collections.abc import AsyncIterator, Iterator

@@ -1,7 +1,5 @@
 """When the database restarts under load, every process recovers by itself and no accepted event is lost."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 

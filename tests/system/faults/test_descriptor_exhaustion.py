@@ -1,7 +1,5 @@
 """Running out of file descriptors is a local failure, which counts against no endpoint or delivery."""
 
-from __future__ import annotations
-
 import resource
 from collections.abc import Iterator
 from contextlib import contextmanager

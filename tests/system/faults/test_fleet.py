@@ -3,8 +3,6 @@
 The tests check the requests at the receiver, the leases in the recorded attempts, and each process's metrics.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """A dead endpoint is disabled, drained and reported exactly once, although the dispatcher is killed meanwhile."""
 
-from __future__ import annotations
-
 import json
 import signal
 

@@ -1,7 +1,5 @@
 """SIGKILL at each critical point loses no accepted event, and duplicates keep their delivery id."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import signal

@@ -3,8 +3,6 @@
 Senders get a 503 during the outage, every process recovers by itself, and no accepted event is lost.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 `RELAY_ORDERING_SEED` selects the faults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

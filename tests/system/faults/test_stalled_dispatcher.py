@@ -1,7 +1,5 @@
 """When a dispatcher stalls beyond its lease, another takes over, and the late outcome changes nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 

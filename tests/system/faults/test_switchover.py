@@ -1,7 +1,5 @@
 """Switch servers as an RDS blue/green deployment does: the old one stays up, read-only, and the address moves late."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import ExitStack
 from itertools import count, takewhile

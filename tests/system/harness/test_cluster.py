@@ -1,7 +1,5 @@
 """Tests for the three-server cluster that the quorum tests use: commits, failover and cleanup."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from pathlib import Path

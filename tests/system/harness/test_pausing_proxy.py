@@ -1,7 +1,5 @@
 """Tests for the proxy that system tests use to pause a database connection at an exact point."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 

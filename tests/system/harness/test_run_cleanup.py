@@ -1,7 +1,5 @@
 """A test run leaves nothing behind, however it ends. Its workers share values and never share ports."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

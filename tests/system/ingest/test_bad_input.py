@@ -3,8 +3,6 @@
 No dispatcher runs, so nothing connects to the URLs in these requests. The tables are compared when the module ends.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Mapping

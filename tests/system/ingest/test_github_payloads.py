@@ -3,8 +3,6 @@
 The vendors' own libraries verify the signatures. For GitHub, the check follows its documentation.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import json

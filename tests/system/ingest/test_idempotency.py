@@ -1,7 +1,5 @@
 """One idempotency key creates one event, across concurrent requests, gateways and restarts."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

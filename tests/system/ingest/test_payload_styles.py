@@ -4,8 +4,6 @@ Each signature profile has a receiver that returns 204 only if the signature ver
 body. A closed receipt and matching hashes therefore prove both.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterable, Iterator, Sequence

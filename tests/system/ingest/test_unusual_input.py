@@ -1,7 +1,5 @@
 """Unusual but valid input is accepted, stored and delivered unchanged."""
 
-from __future__ import annotations
-
 from tests.support.installation import add_endpoint, api, post
 from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay

@@ -3,8 +3,6 @@
 The API tests cover the individual checks, and the shutdown tests cover draining.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from typing import Any

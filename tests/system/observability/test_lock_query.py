@@ -1,7 +1,5 @@
 """Run the lock query from ``docs/operations.md`` while a dispatcher is blocked."""
 
-from __future__ import annotations
-
 import asyncpg
 import pytest
 

@@ -1,7 +1,5 @@
 """At the `debug` level, real processes log one JSON object per line, with only documented events and fields."""
 
-from __future__ import annotations
-
 import json
 import signal
 

@@ -1,7 +1,5 @@
 """Real processes report the signals in `/v1/signals`, and store the history that they are computed from."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Follow a trace from a sender through Relay to a receiver, with real processes and a real collector."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

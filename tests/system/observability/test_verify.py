@@ -1,7 +1,5 @@
 """`relay admin verify` passes on a system under load, and its counts are exact once the load stops."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

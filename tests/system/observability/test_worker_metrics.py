@@ -1,7 +1,5 @@
 """Workers that share a port expose one aggregated set of metrics, even while they are being killed."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from collections import Counter

@@ -3,8 +3,6 @@
 A proxy between the gateway and the primary pauses the gateway at each point. The dispatcher connects directly.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 `RELAY_FAILOVER_ROUNDS` sets the number of consecutive failovers. `make failover` runs twenty.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

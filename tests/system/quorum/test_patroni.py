@@ -4,8 +4,6 @@ Patroni, etcd, PostgreSQL, the gateway and the dispatcher are all real. Waiting 
 so only `make test-ha` runs these tests. They need no root. `tests/system/containers/cluster` loses whole hosts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

@@ -1,7 +1,5 @@
 """Relay detects weakened replication settings before the next 202, reports them in `/readyz`, and recovers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The platform is down, does not support TLS, never responds, or returns a 404 pag
 searches debug logs, attempt records, API responses, metrics, CLI output and spans for the token.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager

@@ -3,8 +3,6 @@
 tests/web/server/test_client_certificates.py covers the handshake and name matching in detail.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

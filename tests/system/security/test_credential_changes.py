@@ -3,8 +3,6 @@
 Two workers share one socket, and each request uses a new connection.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.credentials import signature_headers

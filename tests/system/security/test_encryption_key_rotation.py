@@ -1,7 +1,5 @@
 """Rotate the encryption key for stored secrets with real processes, following docs/operations/security.md."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

@@ -5,8 +5,6 @@ only the address check protects the trap. Every host here is this machine. Other
 policy.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Relay does not send to the addresses on which its own processes listen."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 
 import pytest

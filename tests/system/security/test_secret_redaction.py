@@ -4,8 +4,6 @@ One installation with every kind of secret hits every kind of send failure, incl
 request. The test then searches all of these outputs.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Each receiver trusts exactly one secret at a time. The first switches immediatel
 rotation are still in transit. The last switches just before the overlap ends.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import hmac

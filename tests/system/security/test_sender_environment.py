@@ -1,7 +1,5 @@
 """The dispatcher ignores proxies, credentials and CA settings that it inherits from its environment."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.forbidden import ConnectionTrap

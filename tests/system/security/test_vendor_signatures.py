@@ -4,8 +4,6 @@ Each receiver (`tests/support/vendors.py`) returns 204 if its library verifies t
 receipt therefore means that the library accepted the signature.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import hashlib

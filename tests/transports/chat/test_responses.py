@@ -1,7 +1,5 @@
 """Chat platform responses are translated into send results that the common rules classify."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

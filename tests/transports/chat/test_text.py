@@ -1,7 +1,5 @@
 """Chat message text is faithful to the payload, fits the platform's limit, and is truncated between characters."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Chat URLs and tokens have one canonical form and cannot inject anything into a request path."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st

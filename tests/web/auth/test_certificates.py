@@ -1,7 +1,5 @@
 """Tests for parsing client certificates from arbitrary bytes."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for how concurrent callers refresh the credential cache."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for the cache of customers."""
 
-from __future__ import annotations
-
 import asyncio
 
 from relay.domain.auth.tenants import Customer

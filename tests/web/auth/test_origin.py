@@ -1,7 +1,5 @@
 """Tests for detecting forwarded, cross-site and DNS rebinding requests from their headers."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.web.auth.origin import is_for_other_machines, may_be_anonymous

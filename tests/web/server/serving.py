@@ -1,7 +1,5 @@
 """Run the HTTP server with small applications and sample requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Tests for sharing a listening socket among workers."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

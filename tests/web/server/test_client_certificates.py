@@ -4,8 +4,6 @@ After the handshake, each request is authenticated by matching the certificate's
 active when the request arrives.
 """
 
-from __future__ import annotations
-
 import asyncio
 import datetime as dt
 import json

@@ -1,7 +1,5 @@
 """Tests for the HTTP server's limits, timeouts and graceful shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

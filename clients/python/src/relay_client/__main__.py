@@ -1,7 +1,5 @@
 """The `relay-outbox` command."""
 
-from __future__ import annotations
-
 import argparse
 import logging
 import os

@@ -1,7 +1,5 @@
 """Name an expired client certificate as the cause of a failed connection. Relay itself can only close it."""
 
-from __future__ import annotations
-
 import base64
 import re
 import ssl

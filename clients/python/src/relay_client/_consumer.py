@@ -5,8 +5,6 @@ renews that lease, up to a time limit. Messages that wait behind a slow handler,
 interrupted, are released, which uses none of their attempts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import logging

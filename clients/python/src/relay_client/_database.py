@@ -5,8 +5,6 @@ Every function returns its result directly for a sync connection, and returns a 
 
 # ruff: noqa: PLC0415 - every database library is optional
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import closing

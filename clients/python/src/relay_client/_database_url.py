@@ -4,8 +4,6 @@ In a malformed URL, parts of the password can become the host, the database or a
 server quote in their errors. So parsing errors quote no value, and connection errors hide any text that may be secret.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from urllib.parse import unquote

@@ -1,7 +1,5 @@
 """Warn about a payload that was serialized twice. It is still sent, because a receiver may expect the string."""
 
-from __future__ import annotations
-
 import json
 import logging
 import re

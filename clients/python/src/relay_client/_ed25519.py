@@ -1,7 +1,5 @@
 """Ed25519 signatures. Import this module only when it is needed, because `cryptography` is optional."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from base64 import b64decode, b64encode

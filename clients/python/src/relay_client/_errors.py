@@ -1,7 +1,5 @@
 """The client's exceptions."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Any
 

@@ -3,8 +3,6 @@
 `_outbox_function` repeats them in SQL. tests/system/clients/test_enqueue_rules.py compares both with a real gateway.
 """
 
-from __future__ import annotations
-
 import re
 
 from relay_client._models import Event

@@ -6,8 +6,6 @@
 - An advisory lock makes forwarders take turns, so that they do not post the same rows.
 """
 
-from __future__ import annotations
-
 import math
 import socket
 import threading

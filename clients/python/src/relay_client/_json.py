@@ -5,8 +5,6 @@ For the same reason, JSON's own types must stay exactly as a compact `json.dumps
 write a `Decimal` as a number and does not notice colliding keys, so this module walks the value itself.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import math

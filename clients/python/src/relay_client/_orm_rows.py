@@ -1,7 +1,5 @@
 """Flush the SQLAlchemy and SQLModel rows in a payload, because a new row has no ID or defaults until then."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections import deque
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ PostgreSQL filters rows silently, so this module evaluates the role's policies. 
 some rows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import IntEnum
 from typing import Any

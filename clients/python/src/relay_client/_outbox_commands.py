@@ -1,7 +1,5 @@
 """The subcommands of `relay-outbox` that need only the database. Each returns its output."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator

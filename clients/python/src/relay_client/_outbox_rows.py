@@ -5,8 +5,6 @@ after its type, as in `invoice.paid;channels=2026-03-01;schema=v1`. That is not 
 cannot read them never sends the event without them, as it would with separate columns.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Coroutine, Sequence
 from typing import Any

@@ -2,8 +2,6 @@
 
 # ruff: noqa: S608 - only constants are interpolated
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import psycopg

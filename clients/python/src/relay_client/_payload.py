@@ -1,7 +1,5 @@
 """Turn a payload into an event's bytes, in the same way for `send`, batches and the outbox."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import UTC, datetime

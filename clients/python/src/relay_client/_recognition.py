@@ -5,8 +5,6 @@
 - A mocked transport cannot be a proxy, so it needs no header.
 """
 
-from __future__ import annotations
-
 import httpx
 
 from relay_client._errors import APIError, api_error

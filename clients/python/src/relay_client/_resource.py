@@ -1,7 +1,5 @@
 """The base of the typed calls, such as `relay.customers`."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterator, Mapping
 from copy import copy
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Verify the signatures of all of Relay's profiles. Each covers a prefix and the body, with HMAC-SHA256 or Ed25519."""
 
-from __future__ import annotations
-
 import hmac
 import re
 import time

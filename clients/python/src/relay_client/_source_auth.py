@@ -4,8 +4,6 @@
 with an equal body from a replay.
 """
 
-from __future__ import annotations
-
 import hmac
 
 import httpx

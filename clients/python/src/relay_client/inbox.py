@@ -4,8 +4,6 @@
 the result. No function commits your transaction.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import warnings

@@ -6,8 +6,6 @@ the result. No function commits your transaction.
 
 # ruff: noqa: A002 - `type` is the name in Relay's API
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Coroutine, Sequence
 from datetime import datetime

@@ -4,8 +4,6 @@ They match the tables of `relay-outbox create-tables`. They ignore the metadata'
 because `enqueue`, `claim` and the forwarder find them on the search path.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import sqlalchemy as sa

@@ -1,7 +1,5 @@
 """Assemble the gateway's routes other than ingest: the API, the Svix-compatible API, the console and the portal."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Parse `RELAY_BROKER_URL`. An invalid URL fails at startup, with an error that omits its credentials."""
 
-from __future__ import annotations
-
 from relay.broker import BrokerAddress, InvalidBrokerUrl, parse_broker_url
 from relay.settings import Settings, SettingsError
 from relay.settings.loader import SettingProblem

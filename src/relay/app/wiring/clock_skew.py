@@ -4,8 +4,6 @@ Skew matters because an event's receive time comes from the gateway's clock, whi
 database's. Monitoring resumes after a database outage. Dispatchers measure their own skew with each heartbeat.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """Log problems with the database's configuration at service startup."""
 
-from __future__ import annotations
-
 import logging
 
 from relay.app.installation import Installation, database_errors

@@ -1,7 +1,5 @@
 """Export the space on the embedded database's volume as metrics, and log when it runs low."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import AsyncIterator

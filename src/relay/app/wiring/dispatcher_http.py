@@ -3,8 +3,6 @@
 None of them queries the database, so they respond even when everything else is stuck.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -1,7 +1,5 @@
 """Respond to a gateway's health checks while its API, which normally serves them, is still loading."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 
 from starlette.types import ASGIApp, Receive, Scope, Send

@@ -4,8 +4,6 @@ Both come from the settings. The gateway validates URLs when an endpoint is save
 addresses before each send. Both processes use this module, so the same settings give the same results.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator, Sequence
 from ipaddress import ip_address

@@ -1,7 +1,5 @@
 """Find the embedded database that `relay up` runs."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Record that a gateway can accept events, so that a long gap causes a notice. See `relay.domain.notices.losses`."""
 
-from __future__ import annotations
-
 from relay.domain.notices.losses import MIN_GAP
 from relay.domain.runtime import Runtime
 from relay.services.readiness import OK, Readiness

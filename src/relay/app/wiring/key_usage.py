@@ -1,7 +1,5 @@
 """Store when API keys were last used. A request only adds its key to a set, which a background task writes."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Warnings about encryption keys, for `relay doctor` and for service startup."""
 
-from __future__ import annotations
-
 import logging
 
 from relay.app.installation import database_errors

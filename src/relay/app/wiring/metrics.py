@@ -1,7 +1,5 @@
 """Open and close a worker's metrics. A worker that cannot store its metrics does not start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Build the loop that sends notices."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

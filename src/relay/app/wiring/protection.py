@@ -3,8 +3,6 @@
 This runs apart from the backup task, which may have stopped.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 

@@ -1,7 +1,5 @@
 """Build the retention periods that dispatchers enforce and `relay doctor` checks."""
 
-from __future__ import annotations
-
 from relay.settings import Settings
 from relay.store.maintenance.retention import RetentionPeriods
 

@@ -1,7 +1,5 @@
 """The real clocks, randomness and background tasks of a worker process."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

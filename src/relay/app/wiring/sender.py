@@ -1,7 +1,5 @@
 """Configure the HTTP sender from the settings, and log its bugs."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 

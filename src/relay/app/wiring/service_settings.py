@@ -4,8 +4,6 @@ Three facts for notices are published too, because other processes need them: th
 dispatcher can send email, and whether backups are off.
 """
 
-from __future__ import annotations
-
 import logging
 
 from relay.app.installation import one_line

@@ -5,8 +5,6 @@ and charts. Counting never waits for the database, and an idle process writes no
 latest counts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Callable

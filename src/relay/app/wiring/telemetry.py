@@ -4,8 +4,6 @@ Background threads count the log lines and spans that they drop. Those threads m
 loop polls their counts and reports them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Define a command that calls the API, and report a deletion."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from functools import wraps

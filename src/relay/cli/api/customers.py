@@ -4,8 +4,6 @@ A command "spans tenants" if it covers several tenants, as with `--tenant '*'`. 
 customer. `connect_in_reach` decides which tenants a command covers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial

@@ -5,8 +5,6 @@ the quotes again. The `json` module has no other way to write a number from its 
 lone surrogates.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import secrets

@@ -3,8 +3,6 @@
 A pointer that has no matching option is left unchanged.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Retry POST requests under one idempotency key, so that a lost response never causes a duplicate change."""
 
-from __future__ import annotations
-
 import time
 from uuid import uuid4
 

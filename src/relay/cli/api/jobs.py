@@ -1,7 +1,5 @@
 """Follow a job that runs on the server: a replay, a recovery or an erasure."""
 
-from __future__ import annotations
-
 import time
 from math import inf
 from typing import TYPE_CHECKING, cast

@@ -4,8 +4,6 @@ A terminal always asks before a deletion, and before an edit only if a stake is 
 needs --yes for a deletion, and for a shorter retention that erases stored data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

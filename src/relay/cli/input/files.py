@@ -1,7 +1,5 @@
 """Read the file that an argument names, or stdin for `-`. Every command reads its files through this module."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The flags that supply a payload filter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

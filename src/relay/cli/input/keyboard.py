@@ -1,7 +1,5 @@
 """Read single key presses. The terminal mode is restored afterward, even on a signal, and during a Ctrl-Z."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select

@@ -1,7 +1,5 @@
 """Read the addresses, lists and secrets of `relay listen`, also in the forms of Stripe's and Hookdeck's CLIs."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """The flags that supply a transformation's script and variables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

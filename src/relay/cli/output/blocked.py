@@ -3,8 +3,6 @@
 The explanation is based on the API's JSON. If an operator must act, the explanation includes the command to run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Print the counts of deliveries by outcome."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from relay.cli.output.streams import Streams

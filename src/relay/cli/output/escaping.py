@@ -1,7 +1,5 @@
 """Escape untrusted text so that it stays on one line and cannot control the terminal."""
 
-from __future__ import annotations
-
 import unicodedata
 
 _JOINERS = "\u200c\u200d"

@@ -1,7 +1,5 @@
 """Print a JSON array of any length in bounded memory."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Report the events that a bulk resend, replay or recovery held back."""
 
-from __future__ import annotations
-
 from relay.cli.output.streams import Streams
 
 

@@ -3,8 +3,6 @@
 A value is shown only while a process reports it. A missing value is a dash, never a zero.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field

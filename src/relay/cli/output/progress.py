@@ -3,8 +3,6 @@
 Bars go to stderr, and only if it is a terminal. A failure to draw one never interrupts the work.
 """
 
-from __future__ import annotations
-
 import contextlib
 from types import TracebackType
 from typing import TYPE_CHECKING, Self

@@ -1,7 +1,5 @@
 """Show the record of a restore."""
 
-from __future__ import annotations
-
 from relay.cli.output.streams import Streams
 from relay.domain.events.restores import Restore
 from relay.web import timestamps

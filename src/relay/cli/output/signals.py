@@ -7,8 +7,6 @@ The API calls a signal's status its `verdict`, and its thresholds `marks`. The s
 means new dead letters. A limited backlog is one that an endpoint's own rate or concurrency limit causes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from itertools import repeat

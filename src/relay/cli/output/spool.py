@@ -1,7 +1,5 @@
 """Keep a long sequence in a temporary file, so that a command can finish it before it uses any of it."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager, suppress

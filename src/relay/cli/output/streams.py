@@ -6,8 +6,6 @@ a full disk, never makes a completed change look as if it failed.
 In a hint, note, warning or error, a `relay` command in backticks gets the caller's `--tenant`. Results never change.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -4,8 +4,6 @@ A field is left out only if it is empty or has a default that this version knows
 is shown whenever it has a value, even 0 or false.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from relay.cli.output.streams import Streams

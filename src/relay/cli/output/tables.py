@@ -7,8 +7,6 @@ A list that is too wide keeps one row per item by shortening and omitting column
 shortened. If a name identifies the item too, the ID column is omitted before any name, URL or state is shortened.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

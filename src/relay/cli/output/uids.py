@@ -3,8 +3,6 @@
 A uid is an organization's own ID for a customer. If a lookup fails, the text keeps the ID and the command continues.
 """
 
-from __future__ import annotations
-
 from http import HTTPStatus
 from typing import TYPE_CHECKING
 from urllib.parse import quote

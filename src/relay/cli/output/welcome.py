@@ -3,8 +3,6 @@
 The suggested commands work as printed. They use the actual ports and, if a key is required, `RELAY_API_KEY`.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 

@@ -4,8 +4,6 @@ A shell runs each line as its own command, and the first line of a command can b
 command either stays on one line, or continues after a backslash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -10,8 +10,6 @@ The publisher scans endpoints in id order, one page at a time. A "round" is one 
 a `CapacityHolder`: one tenant's endpoints of one `EndpointStanding` (responsive, slow, untested or failing).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID

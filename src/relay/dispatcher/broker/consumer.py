@@ -11,8 +11,6 @@ acknowledges their messages, and tells the claimer that their endpoints are due.
 stops the process from reading another's.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence

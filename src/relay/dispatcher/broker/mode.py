@@ -8,8 +8,6 @@ fails again soon after recovering. Without a cooldown, a broker that accepts som
 switch the mode many times per second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from relay.dispatcher.pipeline.wakeup import Wakeup

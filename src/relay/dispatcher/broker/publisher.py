@@ -9,8 +9,6 @@ the sweep interval plus the time that messages wait in the broker.
 Each scan reads one page of endpoints, in id order. A "round" is one pass over all pages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from uuid import UUID

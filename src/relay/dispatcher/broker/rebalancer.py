@@ -8,8 +8,6 @@ If no other dispatcher is running, it keeps them all. The pause between handoffs
 `MAX_PAUSE_SECONDS`. This stops dispatchers from rapidly passing deliveries back and forth when all of them are busy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from uuid import UUID
 

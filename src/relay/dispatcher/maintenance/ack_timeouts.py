@@ -4,8 +4,6 @@ These deliveries have no retry scheduled, so no other loop handles them. Each is
 `MAX_INTERVAL_SECONDS` of its ack deadline. `MAX_GENERATIONS` limits the number of resends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from relay.dispatcher.maintenance.runner import Round

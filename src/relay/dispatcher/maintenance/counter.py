@@ -1,7 +1,5 @@
 """Keep the counts of deliveries by outcome current. A pass lists the hours that need a count, and counts each."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Both time limits also apply while no attempt is made, such as behind an open cir
 loop. The loop also ends the expired leases of pull consumers, because the reaper runs too rarely for them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, replace
 

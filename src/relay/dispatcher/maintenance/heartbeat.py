@@ -1,7 +1,5 @@
 """Record that this dispatcher is alive, for the gateways' readiness checks, and watch the clocks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from uuid import UUID
 

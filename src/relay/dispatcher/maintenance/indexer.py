@@ -3,8 +3,6 @@
 A block holds the words of the events in one range of receipt ids.
 """
 
-from __future__ import annotations
-
 from relay.dispatcher.maintenance.runner import Round
 from relay.domain.runtime import Runtime
 from relay.store.db.errors import StoreBusy

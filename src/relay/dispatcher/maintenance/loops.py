@@ -1,7 +1,5 @@
 """Declare the maintenance loops of a dispatcher process: each one's label, step, stores and interval."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

@@ -4,8 +4,6 @@ The loop runs at startup and then every minute, so tomorrow's partitions exist a
 Attempts outlive their retention period only if lock contention delays the drop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ The poller only saves work. If its query fails or is slow, every loop runs at it
 task, so a stuck loop holds up no other.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round

@@ -7,8 +7,6 @@ works in short steps to avoid blocking other queries, and the next round resumes
 A "rejection" is a vendor's request that Relay rejected. A "day" is one daily partition of the journal.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from datetime import date

@@ -5,8 +5,6 @@ process also stores values for the health signals: the age of the oldest unfinis
 letters, the backlogs that limits cause, and the totals of large organizations' customers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from dataclasses import replace

@@ -9,8 +9,6 @@ write. Reaping such a lease would discard its result, so the reaper skips one ro
 retries its write within that time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A step that raises ends the run, and the supervisor restarts it. Every dispatche
 to run concurrently.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 

@@ -8,8 +8,6 @@ While no endpoint is ordered, the loop runs at most a few times a second. It the
 shared `WorkPoller` to find work for it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from uuid import UUID

@@ -4,8 +4,6 @@ The rollup runs at startup and then hourly, and compaction every minute. The loo
 but is separate, so that its failures do not stop retention.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

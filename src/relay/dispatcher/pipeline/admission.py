@@ -4,8 +4,6 @@ A delivery may be sent if its event is stored on enough database replicas and it
 loaded. The leases of all other claimed deliveries are released, even if an exception occurs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from uuid import UUID
 

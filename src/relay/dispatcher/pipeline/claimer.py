@@ -14,8 +14,6 @@ or the offer expires, so the planned slots need no reservation. If the append en
 claimer releases the append's leases.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Collection, Sequence

@@ -9,8 +9,6 @@ shutdown. Its attempts in progress finish first.
 An organization may open a connection only while it holds fewer connections than remain free, so it cannot take all.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection

@@ -5,8 +5,6 @@ or Kafka. Its attempt runs as a task. A timer reports the result of an overdue t
 attempt ends within its lease even if a client library hangs.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Sequence

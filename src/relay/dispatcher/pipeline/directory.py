@@ -6,8 +6,6 @@ shared between holders.
 Entries expire in bulk. Updates go to the current dictionary, which periodically replaces the previous one.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 from uuid import UUID
 

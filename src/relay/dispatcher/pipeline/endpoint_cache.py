@@ -5,8 +5,6 @@ is therefore never sent with configuration older than its claim. A source has no
 with `sign_as_vendor` is read after each claim.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass

@@ -15,8 +15,6 @@ standing form its `CapacityHolder`, whose share of the slots it uses.
 Each process starts with a window of 4, or 1 if the endpoint is new, is failing or has not responded for ten minutes.
 """
 
-from __future__ import annotations
-
 import math
 from collections import OrderedDict
 from collections.abc import Collection, Mapping

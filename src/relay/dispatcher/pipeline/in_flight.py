@@ -7,8 +7,6 @@ script. `admit` takes one of the endpoint's slots, one of the process's slots, a
 Slots and memory are charged to a `CapacityHolder`: one tenant's endpoints of similar health.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Requeue or dead-letter the deliveries that Relay could not send because of its own error, and log the cause."""
 
-from __future__ import annotations
-
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint, UnusableEndpoint
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.domain.delivery import internal_failure

@@ -3,8 +3,6 @@
 The token requests and the delivery share the attempt's timeout and the egress policy.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from relay.dispatcher.pipeline.token_cache import TokenCache

@@ -1,7 +1,5 @@
 """Emit telemetry for recorded outcomes, and wake the claimer when they make deliveries due."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from uuid import UUID

@@ -6,8 +6,6 @@ Memory is charged to a `CapacityHolder`: one tenant's endpoints of similar healt
 the holders that use little.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
 from uuid import UUID

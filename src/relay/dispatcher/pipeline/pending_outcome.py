@@ -1,7 +1,5 @@
 """Turn a finished attempt into the outcome that the recorder stores."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import assert_never
 

@@ -12,8 +12,6 @@ PostgreSQL can reuse transaction ids after a failover or a crash. Ids are theref
 A replication status has a WAL position (`lsn`) and a snapshot of the transactions committed up to there (`horizon`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

@@ -10,8 +10,6 @@ concurrency slot, for a later time, or for the token bucket of its rate limit to
 The rotation is only a hint. Its sizes are bounded, and the next scan of the queue finds any endpoint that was dropped.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections.abc import Iterable, Mapping

@@ -8,8 +8,6 @@ Only a wide scan finds a delivery that committed late, so one starts at least on
 endpoint. A narrow scan that takes longer than a wide one is abandoned.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Stop claiming for endpoints whose scripts cannot get a worker, so that their deliveries wait without a slot."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection
 from uuid import UUID

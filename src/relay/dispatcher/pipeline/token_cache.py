@@ -4,8 +4,6 @@ All dispatcher processes share one token through the database, and one of them a
 reads the database only when its copy has expired or is due for replacement, and after a 403.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import deque

@@ -11,8 +11,6 @@ A customer's chat without an enabled script uses its organization's `chat_transf
 read for each claim and never cached, because it can change without a change to the endpoint.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Sequence

@@ -11,8 +11,6 @@ A claim "visits" an endpoint when it looks for that endpoint's due deliveries. T
 endpoint's own concurrency limit.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterator
 from dataclasses import dataclass, field

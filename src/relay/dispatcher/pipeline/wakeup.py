@@ -3,8 +3,6 @@
 A notification that arrives while the claimer is not waiting is kept for its next wait.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable

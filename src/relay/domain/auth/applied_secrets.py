@@ -3,8 +3,6 @@
 If a file still has such a secret, and Relay has another, the secret was rotated since. An apply must not undo that.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from relay.domain.auth.revocations import MAX_FIELDS, FieldPath, SecretsByField, fingerprint

@@ -4,8 +4,6 @@ Names are compared exactly, except that hostnames are case-insensitive. This mod
 certificates; the HTTP server does.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Decide whether a secret that an operator chose can be an API key."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

@@ -4,8 +4,6 @@ A session lets one customer manage its own endpoints. It has a bearer token, and
 exchanges for a second token. All of them expire together.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode, urlsafe_b64encode
 from collections.abc import Sequence

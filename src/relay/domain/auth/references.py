@@ -1,7 +1,5 @@
 """The ways in which a request names a tenant: by its ID, or by a customer's uid."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A secret is revoked if it was replaced outside an apply and without an overlap. 
 field's last revocation. That can cover two secrets, if it also ended an overlap.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256

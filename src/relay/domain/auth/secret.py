@@ -3,8 +3,6 @@
 No string form of a `Secret` reveals its value, even inside another object's `repr`. Only `expose` returns it.
 """
 
-from __future__ import annotations
-
 import hmac
 import re
 from typing import NoReturn

@@ -4,8 +4,6 @@ A source name is always a valid header value. It cannot contain a colon, so it n
 under which API keys are recorded.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 

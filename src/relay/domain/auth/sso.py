@@ -4,8 +4,6 @@ The first matching role applies. An email address matches only if the provider h
 claims take precedence over those from the provider's UserInfo endpoint.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Mapping, Sequence

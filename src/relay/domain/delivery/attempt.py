@@ -4,8 +4,6 @@ A stored record identifies the claim under which the attempt was made, by its le
 twice is therefore safe, and a stale record cannot change a delivery that another dispatcher has since claimed.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID

@@ -6,8 +6,6 @@ succeed, so a 4xx counts as a failure. A probe is the trial request that an open
 The database also exempts test events and canceled deliveries, in `record/exemptions.sql`.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from relay.domain.delivery.attempt import AttemptRecord

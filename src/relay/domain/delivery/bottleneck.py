@@ -8,8 +8,6 @@ Measurements are noisy, so keeping a notice and its command takes less evidence 
 A "slot" is one unit of a concurrency limit. A "leased" delivery is one that a dispatcher has claimed.
 """
 
-from __future__ import annotations
-
 import math
 import shlex
 from dataclasses import dataclass

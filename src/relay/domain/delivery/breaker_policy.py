@@ -1,7 +1,5 @@
 """The thresholds of the circuit breaker, whose rules are in `circuit_breaker`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

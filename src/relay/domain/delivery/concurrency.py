@@ -13,8 +13,6 @@ A healthy receiver also fails now and then. Such errors draw on a small budget t
 as failures until it runs out.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 

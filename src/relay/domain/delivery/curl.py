@@ -1,7 +1,5 @@
 """Write a request as a `curl` command that is safe to paste into a POSIX shell, whatever its body contains."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Mapping
 from shlex import quote

@@ -1,7 +1,5 @@
 """The codes that say whether an event was delivered and, if not, why."""
 
-from __future__ import annotations
-
 from relay.domain.open_enum import OpenEnum
 
 

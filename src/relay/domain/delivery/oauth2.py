@@ -3,8 +3,6 @@
 A token server's response can contain credentials, so nothing from it is kept except the token and the error codes.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

@@ -55,8 +55,6 @@ An endpoint with the `svix` signature profile can also respond with the header `
 disables the endpoint after a success too.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from datetime import datetime

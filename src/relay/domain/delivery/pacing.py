@@ -1,7 +1,5 @@
 """Decide how long to collect work before the next batch, trading latency for a lower cost per delivery."""
 
-from __future__ import annotations
-
 SECONDS_PER_ITEM = 0.0015
 MAX_PAUSE_SECONDS = 0.010
 

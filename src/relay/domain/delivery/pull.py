@@ -9,8 +9,6 @@ dead-letters none of them, and does not count when a later nack is checked again
 leased one at a time, so that only the one that causes the crash expires again.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import datetime

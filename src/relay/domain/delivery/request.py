@@ -3,8 +3,6 @@
 Fields that are displayed or stored never contain credentials.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple

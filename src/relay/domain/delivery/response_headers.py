@@ -3,8 +3,6 @@
 The text has one `name: value` line per header. Its size is bounded, and values that may be credentials are masked.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -4,8 +4,6 @@ These results have no HTTP status, even if the service speaks HTTP, because its 
 the message. Each `detail` is the service's own error code and text.
 """
 
-from __future__ import annotations
-
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 
 MAX_CONFIRMATION_BYTES = 2048

@@ -18,8 +18,6 @@ Many small holders can empty the reserve if they are slow to return it. Two furt
   and must then leave up to half of the pool free. The more other holders there are, the more it must leave.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ trace that Relay starts is sampled, because a receiver's default sampler records
 See Trace Context Level 2, sections 3.2 and 3.4.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import NamedTuple

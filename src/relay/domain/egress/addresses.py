@@ -8,8 +8,6 @@ If `classify` returns None, the address is public unicast and does not embed ano
 are handled in `policy`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 

@@ -1,7 +1,5 @@
 """Recognize the codes of AWS regions, which become parts of hostnames."""
 
-from __future__ import annotations
-
 import re
 
 # A looser pattern would admit s3-us-west-2, under which anyone can get a hostname by creating a bucket.

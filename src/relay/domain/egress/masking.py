@@ -5,8 +5,6 @@ a well-known service puts its token. Words, versions, dates and short ids stay r
 words, or is shorter than 16 characters, may not be recognized.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from urllib.parse import unquote

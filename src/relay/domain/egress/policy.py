@@ -10,8 +10,6 @@ another hostname resolves to.
 A "special" range is a block of addresses that is not public, such as 10.0.0.0/8.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address

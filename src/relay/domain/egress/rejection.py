@@ -3,8 +3,6 @@
 A rejection's message says how to fix the problem. It never contains a credential or a resolved internal address.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -6,8 +6,6 @@ it again does not change it. The path and query keep every byte that can be sent
 signed them.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote

@@ -3,8 +3,6 @@
 The credentials are stored encrypted. The rest is stored in plain text, with `***` in place of each credential.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 from relay.domain.auth.secret import Secret

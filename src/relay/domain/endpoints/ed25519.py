@@ -8,8 +8,6 @@ A private key is `whsk_` + base64 of a 32-byte seed, to which Svix appends the p
 base64 of 32 bytes.
 """
 
-from __future__ import annotations
-
 import hashlib
 from base64 import b64decode, b64encode
 

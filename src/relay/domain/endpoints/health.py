@@ -3,8 +3,6 @@
 A deferral (a postponed send) is not an attempt, so it does not affect the success rate.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence

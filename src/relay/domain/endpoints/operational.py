@@ -4,8 +4,6 @@ Operational events are those that Relay itself publishes, such as `relay.endpoin
 subscribing to `relay.notice`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import Any

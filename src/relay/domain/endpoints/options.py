@@ -4,8 +4,6 @@ To add an option, declare it on `DeliveryOptions`, add a column with the same na
 in the statements `insert_endpoint` and `update_endpoint`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

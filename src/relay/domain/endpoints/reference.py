@@ -1,7 +1,5 @@
 """Identify an endpoint in telemetry. A name is not enough, because tenants' endpoints share names."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 from uuid import UUID
 

@@ -3,8 +3,6 @@
 A header, a variable or a URL often holds an ordinary setting. It counts as a secret only if it looks like one.
 """
 
-from __future__ import annotations
-
 import re
 from urllib.parse import urlsplit
 

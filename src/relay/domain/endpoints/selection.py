@@ -4,8 +4,6 @@
 default, so the two agree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

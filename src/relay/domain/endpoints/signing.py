@@ -31,8 +31,6 @@ Secrets are validated when they are saved, so signing cannot fail:
   and `svix` use its UTF-8 bytes.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

@@ -3,8 +3,6 @@
 Missing events are no status, because an endpoint can have them in each one. Their count goes beside it.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

@@ -5,8 +5,6 @@ therefore turns it off when a change adds a conflicting setting, unless the chan
 Either way, the caller gets a warning.
 """
 
-from __future__ import annotations
-
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import SIGNATURE_HEADERS
 from relay.domain.endpoints.config import EndpointConfig

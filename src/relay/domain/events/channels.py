@@ -1,7 +1,5 @@
 """An event's channels: the sender's labels, such as a payload version, to which endpoints can subscribe."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

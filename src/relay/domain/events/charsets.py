@@ -1,7 +1,5 @@
 """Name the charsets that Relay reads and writes."""
 
-from __future__ import annotations
-
 import re
 
 CHARSET = re.compile(r';\s*charset\s*=\s*"?([^\s";]+)', re.IGNORECASE)

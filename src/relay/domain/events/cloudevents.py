@@ -3,8 +3,6 @@
 Events are never modified. See CloudEvents 1.0.2: spec.md, and section 3.1.3.2 of the HTTP protocol binding.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The time before which an event is not delivered."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from relay.domain.times import parse_rfc_3339

@@ -3,8 +3,6 @@
 The payload is hashed, stored, signed and sent as the exact bytes that were received.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 from typing import NamedTuple

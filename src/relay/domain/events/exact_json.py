@@ -4,8 +4,6 @@ Python converts the floats, because msgspec is 30 times slower on some, such as 
 the event loop for seconds.
 """
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

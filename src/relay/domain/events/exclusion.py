@@ -1,7 +1,5 @@
 """Say why an endpoint does not get an event. Previews and an event's page give the same reasons."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

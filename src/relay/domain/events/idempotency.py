@@ -6,8 +6,6 @@ The fingerprint of an event with channels has a second part. The SQL function `i
 if both requests have it, so a retry stays a duplicate while a sender starts or stops labeling its events.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Collection

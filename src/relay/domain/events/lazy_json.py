@@ -12,8 +12,6 @@ and `child` selects from it:
 - If two members have the same name, the last one counts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import cache, lru_cache

@@ -5,8 +5,6 @@ survive such values: the schema validator overflows the stack, and indented outp
 Check `is_too_deep` before you pass a value to such code. A stored payload can have any depth.
 """
 
-from __future__ import annotations
-
 from itertools import accumulate
 
 from relay.domain.events.lazy_json import outside_strings

@@ -3,8 +3,6 @@
 The database writes and routes them: see append_operational_events.sql.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 OPERATIONAL_SOURCE = "relay:operations"

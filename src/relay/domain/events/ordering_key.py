@@ -3,8 +3,6 @@
 The key is stored among the event's forwarded headers, so it is sent with each attempt and erased with the payload.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 

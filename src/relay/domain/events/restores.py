@@ -5,8 +5,6 @@ backup. Numbering therefore resumes at the current Unix time in microseconds. No
 per second, so every earlier position is lower. The numbers stay below 2**53, which JavaScript represents exactly.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 

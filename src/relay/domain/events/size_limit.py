@@ -3,8 +3,6 @@
 It is stored among the event's forwarded headers, so that it outlasts a change to the source. It is never forwarded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from relay.domain.events import marks

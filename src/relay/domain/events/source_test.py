@@ -7,7 +7,5 @@ Each delivery gets one attempt. A handler may never accept a test, and retries w
 A delivery that fails is discarded at once, so it is never counted, reported or resent as a dead letter.
 """
 
-from __future__ import annotations
-
 TEST_MARK = ("relay-test", "true")
 """The stored header. Senders cannot set it, and erasure keeps it. The SQL function `is_source_test` reads it."""

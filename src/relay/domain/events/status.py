@@ -4,8 +4,6 @@ A delivery's status is its `DeliveryState`, except that it says why a delivery w
 from the states of its deliveries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from enum import StrEnum
 

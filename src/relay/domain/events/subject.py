@@ -3,8 +3,6 @@
 A subject is hashed as soon as it is parsed. Error messages never include it.
 """
 
-from __future__ import annotations
-
 import hashlib
 
 MAX_SUBJECT_CHARACTERS = 255

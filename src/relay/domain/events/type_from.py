@@ -3,8 +3,6 @@
 The setting is `header:NAME` or `body:PATH`. A path is field names separated by dots, or a JSON Pointer (RFC 6901).
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -7,8 +7,6 @@ itself is a lone surrogate. RFC 8259 (section 8.2) permits those, but msgspec re
 - Masking turns each one into valid text that unmasking restores. The value survives, but offsets change.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 import re

@@ -3,8 +3,6 @@
 The report stays small however many violations there are: it keeps a count and the first few examples of each kind.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

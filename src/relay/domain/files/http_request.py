@@ -1,7 +1,5 @@
 """Decode a captured HTTP request: an optional request line, the headers, an empty line and the body."""
 
-from __future__ import annotations
-
 import re
 from codecs import BOM_UTF8
 from typing import NamedTuple

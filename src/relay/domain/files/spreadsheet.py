@@ -1,7 +1,5 @@
 """Write CSV (RFC 4180) in which a spreadsheet finds no formula."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -5,8 +5,6 @@ must have at least one. The index lists each rule under its rarest requirement. 
 event, but it can return others, so the caller still applies each candidate.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Find a field that a filter requires and a payload lacks. The usual cause is a typo in the filter."""
 
-from __future__ import annotations
-
 import json
 
 from relay.domain.filters.event import FilterInput

@@ -5,8 +5,6 @@ whole. Expensive comparisons call `event.spend`, which counts steps against the 
 False negates an operator, as for `$neq` and `$nin`.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Mapping

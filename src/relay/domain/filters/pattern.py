@@ -12,8 +12,6 @@ A pattern is compiled once into nested functions. These are its rules:
 - A missing field matches only `{"$exist": false}`.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -5,8 +5,6 @@ so its objects and arrays decode a child only when a filter asks for it. Lazy re
 use it up, the caller builds the payload after all, provided that it fits in memory.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Validate email addresses. Only plain ASCII addresses are allowed, which need no quoting in SMTP or in a header."""
 
-from __future__ import annotations
-
 import re
 
 MAX_ADDRESSES = 10

@@ -5,8 +5,6 @@ Each tenant is reviewed as if the recipient were its own. Tenants whose notices 
 That notice has only the tenants' IDs, the kind and a link. A tenant's own recipient gets the details.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import NamedTuple

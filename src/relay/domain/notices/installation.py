@@ -3,8 +3,6 @@
 A "snapshot" is a database transaction that has been open for so long that it slows Relay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta

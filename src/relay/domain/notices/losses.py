@@ -7,8 +7,6 @@ Relay cannot tell whether anyone gets those events back, so a loss has one notic
 open problem.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """A notice, its kinds, and its form as an email."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ Each recipient gets both notices, in that order, even if the mail server was dow
 returns before its end was reported counts as the same failure. While it lasts, there is a daily reminder.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import Enum, auto

@@ -7,8 +7,6 @@ A small schema can have a huge number of alternatives. A choice that would add t
 after `MAX_STEPS`. That can still take a second, so never read on the event loop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -4,8 +4,6 @@ Every reference has to move, and the copy is JSON Schema 2020-12, as OpenAPI 3.1
 accepts unknown fields, so that the models that they generate keep working when a field is added.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator
 from functools import partial

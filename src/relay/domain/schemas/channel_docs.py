@@ -4,8 +4,6 @@ A reader gets the last of its channels, by name, that the type documents. Channe
 give the newest version. Without one, the reader gets the entry's own documentation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ A catalog entry's schema describes the payload, and is never enforced. It is sto
 the Svix API keys by version. Without one, the newest enforced version describes the payload.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

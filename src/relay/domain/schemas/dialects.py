@@ -1,7 +1,5 @@
 """The JSON Schema dialects that Relay supports, how `$schema` selects one, and their keywords' forms in 2020-12."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum
 from typing import Any

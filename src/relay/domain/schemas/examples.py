@@ -5,8 +5,6 @@ lack one then get an ordinary value of their type, and optional ones are left ou
 a `pattern`, so validate an assembled example before you show it.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from fractions import Fraction

@@ -4,8 +4,6 @@ A row merges a field's alternatives, and a definition that contains itself is li
 depth and their text are bounded, because a small schema can describe a huge table.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

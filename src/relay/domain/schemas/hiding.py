@@ -1,7 +1,5 @@
 """Filter a schema for a reader who may not see every event type. The stored schema stays as it is."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -3,8 +3,6 @@
 The standard allows unknown keywords, so they get a warning and not an error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of

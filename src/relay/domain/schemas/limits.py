@@ -10,8 +10,6 @@ validation costs at most the weight times the data size; `SchemaCost` lists the 
 See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple

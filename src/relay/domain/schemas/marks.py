@@ -1,7 +1,5 @@
 """The extensions with which an author hides part of an OpenAPI document from its public documentation."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Names of versioned JSON Schemas, such as `invoice.paid/v3`. A sender can pin one, or shorten it to `v3`."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Nothing here decides whether a pattern is valid. The `compiles` argument returns
 and is called with parts or smaller versions of the rejected one. JSON Schema uses JavaScript's syntax, ECMA-262.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Callable

@@ -5,8 +5,6 @@ of two Rust engines. One engine takes linear time. The other backtracks, and so 
 A pattern's weight is its estimated cost.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

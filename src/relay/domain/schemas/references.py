@@ -5,8 +5,6 @@ Subschemas are keyed by `id()`, so a schema must not change while its `Reference
 See JSON Schema 2020-12 Core, section 8.2.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urljoin, urlsplit

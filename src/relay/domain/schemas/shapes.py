@@ -3,8 +3,6 @@
 A shape is a hash of a value's field names and listed values. It is comparable only within one process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from relay.domain.schemas.alternatives import Alternative, Reader

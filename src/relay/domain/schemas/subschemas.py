@@ -1,7 +1,5 @@
 """The positions in a JSON Schema that hold other schemas. Anything else is data, even if it looks like a schema."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 

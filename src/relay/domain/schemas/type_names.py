@@ -1,7 +1,5 @@
 """Find the event types that a payload's schema names, in a field such as `type`."""
 
-from __future__ import annotations
-
 from relay.domain.schemas.alternatives import Reader, TooComplex
 from relay.domain.schemas.references import References
 

@@ -1,7 +1,5 @@
 """The JSON values in a schema, such as those of an `enum`. A number is an `int`, a `float` or its exact text."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Hashable
 from decimal import Decimal, InvalidOperation

@@ -4,8 +4,6 @@
 `needles`, which are the folded forms of the search text. `original_span` then locates a match in the unfolded text.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import unicodedata

@@ -8,8 +8,6 @@ There are two passes:
    folded forms of the text.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator

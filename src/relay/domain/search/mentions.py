@@ -8,8 +8,6 @@ A part of a word can still name the person, as in `user_4711.pdf` or in Japanese
 of a longer ID, such as `user_47110`, is known to be someone else.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ The id of a Relay resource encodes its UUID, so it needs no storage and sorts by
 Svix stores its old id as `svix_id`, which replaces the derived id in responses. Both ids work in requests.
 """
 
-from __future__ import annotations
-
 import re
 from uuid import UUID
 

@@ -4,8 +4,6 @@ Latency is kept in a logarithmic histogram, so that counts can be added across p
 1 ms to 40 s, a percentile's relative error is at most 26%.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from dataclasses import dataclass, field
 from enum import Enum

@@ -1,7 +1,5 @@
 """Fan out telemetry events to several listeners."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol, runtime_checkable
 

@@ -1,7 +1,5 @@
 """Declare a telemetry event, with its log level and log name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Telemetry events from maintenance loops, and the pacing of those loops."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import field
 from enum import StrEnum

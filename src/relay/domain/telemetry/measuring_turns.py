@@ -1,7 +1,5 @@
 """Decide whose turn it is in a loop that measures tenants one after another."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 

@@ -8,8 +8,6 @@ Commit latency is kept in a logarithmic histogram. Between `MIN_SECONDS` and `MA
 error is less than `BUCKET_RATIO - 1`.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence

@@ -7,8 +7,6 @@
   another format, such as XML.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Build `webhook.event`, the object that tells a transformation script how an event arrived."""
 
-from __future__ import annotations
-
 from datetime import UTC
 from urllib.parse import parse_qs
 

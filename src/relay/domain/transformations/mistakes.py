@@ -4,8 +4,6 @@ The code is searched with regular expressions, and is never parsed. A script dec
 reshapes the request by changing the properties of that parameter.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from itertools import islice

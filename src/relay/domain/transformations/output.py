@@ -4,8 +4,6 @@ Scripts run in worker processes. The parent process applies these rules, because
 messages for a customer, "the provider" is its organization.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TypeGuard
 

@@ -3,8 +3,6 @@
 They are stored among the event's forwarded headers, so they are erased with the payload. They are never forwarded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 import msgspec

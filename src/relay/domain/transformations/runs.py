@@ -4,8 +4,6 @@ A dispatcher stores a run before it sends the output. Later attempts of the same
 result differs, as it may after the endpoint's URL or script changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """The input and the results of a transformation. The same script and input always produce the same output."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime

@@ -4,8 +4,6 @@ A string in the code counts as a secret if the name that it is assigned to, or i
 same rule applies to headers. A secret that is made of words and has an ordinary name is not recognized.
 """
 
-from __future__ import annotations
-
 import re
 
 from relay.domain.delivery.headers import is_credential

@@ -8,8 +8,6 @@ A `Scheme` is one way of signing. A signature that Relay can compute again is no
 is stored with the hash of the body that it covers.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

@@ -13,8 +13,6 @@ The first two arguments of `Hmac` are the signature's header and a template of t
 
 # ruff: noqa: S106, S107, ANN401 - the strings describe secrets, and the keywords are the fields of a Provider
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Undo a request's `Content-Encoding`, without ever producing more than the size limit."""
 
-from __future__ import annotations
-
 import re
 import zlib
 

@@ -1,7 +1,5 @@
 """Recognize a new secret that corrects a wrong one, as opposed to replacing one that the vendor has used."""
 
-from __future__ import annotations
-
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.compression import ExpandsTooFar
 from relay.domain.vendors.options import VendorOptions

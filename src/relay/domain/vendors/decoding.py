@@ -1,7 +1,5 @@
 """Decode a vendor's forms and JSON: as UTF-8, or else in the declared charset, or else as Windows-1252."""
 
-from __future__ import annotations
-
 import re
 from codecs import BOM_UTF8, charmap_decode
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Classify the headers of a vendor's request by their lowercase names, to decide which ones a handler gets."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum, auto
 from functools import lru_cache

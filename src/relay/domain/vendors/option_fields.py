@@ -3,8 +3,6 @@
 An endpoint's custom signature format, `hmac`, has nearly the same fields as a source's, so they are here too.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from relay.domain.vendors.signatures.keys import KEY_ENCODINGS

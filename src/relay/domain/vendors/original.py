@@ -6,8 +6,6 @@ An event's stored ("forwarded") headers hold these parts as JSON under the name 
 payload. They include neither the source's secret nor a signature that Relay can compute again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

@@ -4,8 +4,6 @@ A "scheme" is one way to authenticate a request. A "handshake" is a request with
 Its "challenge" is a value that Relay must echo or sign. `relay.domain.vendors.catalog` declares the known vendors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -8,8 +8,6 @@ field or a literal word.
 
 # ruff: noqa: S106 - these strings describe secrets
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from math import inf

@@ -7,8 +7,6 @@ Relay cannot tell a forged request from an authentic one that met a wrong secret
 request: a source that is full keeps no more.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

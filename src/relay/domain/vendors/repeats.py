@@ -5,8 +5,6 @@ the headers of every later copy (its "repeats"). A retry verifies the copies unt
 limits on repeats starts another rejection. A rejection expires with its latest copy.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Sequence

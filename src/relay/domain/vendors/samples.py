@@ -7,8 +7,6 @@
 - `$resource` is the type without its last part or a leading `customer.`. `$subtype` is the type without its first part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Some handlers compare header names case-sensitively. A proxy can change a name's
 spelling wins over the one that arrived.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

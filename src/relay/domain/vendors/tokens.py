@@ -4,8 +4,6 @@ Each source has its own key for them, which is stored encrypted like any other s
 encryption key therefore never rewrites an event.
 """
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode
 from collections.abc import Mapping
 

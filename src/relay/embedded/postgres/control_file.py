@@ -1,7 +1,5 @@
 """Read a data directory's control file with `pg_controldata`, whether or not its server is running."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path

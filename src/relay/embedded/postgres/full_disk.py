@@ -4,8 +4,6 @@ Relay first releases its reserve file, which holds space back for this purpose. 
 and logs. It never changes PostgreSQL's data files or WAL.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 Every wait has a timeout. Relay waits for a long recovery only while the server is running and logging progress.
 """
 
-from __future__ import annotations
-
 import shutil
 import signal
 import subprocess

@@ -3,8 +3,6 @@
 The limits have their own settings file, because they change with the free space while the server runs.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from relay.domain.disk import MIB

@@ -4,8 +4,6 @@ The copy includes the WAL that it needs to be consistent, so a standby can start
 does meanwhile.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 A standby that is connected or still replaying WAL is left alone, unless the WAL it needs is gone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum

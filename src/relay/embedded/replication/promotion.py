@@ -4,8 +4,6 @@ Relay waits until the old primary is gone and every standby has replayed all the
 WAL positions and promotes the standby that is furthest ahead.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass

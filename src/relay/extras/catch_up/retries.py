@@ -1,7 +1,5 @@
 """Repeat a request after a transient error: a 5xx, a timeout, a lost connection or a truncated body."""
 
-from __future__ import annotations
-
 import ssl
 import time
 from collections.abc import Callable

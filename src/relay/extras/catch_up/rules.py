@@ -5,8 +5,6 @@ A missing receipt is not enough, because the webhook may have pointed straight a
 The change of the webhook's URL from the handler to Relay is called the move.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence

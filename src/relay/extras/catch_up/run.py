@@ -8,8 +8,6 @@ If two webhooks send the same events to one source, each copy is an event. If th
 its own run with `--ignore-receipts`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

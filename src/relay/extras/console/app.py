@@ -3,8 +3,6 @@
 Every response, including an error, is a console page or asset and carries the security headers.
 """
 
-from __future__ import annotations
-
 from pathlib import PurePosixPath
 from urllib.parse import quote
 

@@ -1,7 +1,5 @@
 """Build the charts of throughput, failures and latency that the overview and each endpoint's page show."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

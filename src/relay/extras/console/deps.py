@@ -1,7 +1,5 @@
 """The console's dependencies, which the application wiring provides."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Resolve the Endpoint field of a list's filter."""
 
-from __future__ import annotations
-
 from relay.domain import ids
 from relay.services.context import Client
 from relay.services.endpoints.references import NO_MATCH, EndpointMatch, resolve_endpoint

@@ -4,8 +4,6 @@ Browsers that watch the same data share one polling task. A stream ends when the
 down or the browser reads too slowly. The browser can then reconnect to any process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

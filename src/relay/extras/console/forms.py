@@ -1,7 +1,5 @@
 """A submitted form."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 FORM_BYTES = 256 * 1024

@@ -1,7 +1,5 @@
 """Convert between the custom signature format (`hmac`) of a source or endpoint and its form fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ tenant. Pages write plain URLs such as `/console/events`, and `PageVisit` adds t
 redirect and live update. To link to a different tenant, call `tenant_url`, which templates can also use.
 """
 
-from __future__ import annotations
-
 import re
 from html import escape
 from urllib.parse import parse_qs, urlencode, urlsplit

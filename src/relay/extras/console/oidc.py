@@ -4,8 +4,6 @@ A gateway keeps nothing between the redirect and the callback, so any gateway ca
 are fetched for each login, so it can rotate them at any time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import hmac

@@ -3,8 +3,6 @@
 The layout is in `templates`. A page's own templates are beside its code and are named like `events/list.html`.
 """
 
-from __future__ import annotations
-
 from jinja2 import PackageLoader
 
 from relay.extras.console.links import tenant_url

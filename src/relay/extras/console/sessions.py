@@ -4,8 +4,6 @@ Signing in always issues a new session token. The session's API key or role is c
 either ends its sessions. With no API key and no single sign-on, the console is open, but only to direct local requests.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from base64 import urlsafe_b64encode

@@ -1,7 +1,5 @@
 """The interface between the forwarding loop and a message broker."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Callable, Sequence

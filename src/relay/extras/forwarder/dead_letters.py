@@ -1,7 +1,5 @@
 """Copy rejected messages to the dead-letter queue."""
 
-from __future__ import annotations
-
 from contextlib import AsyncExitStack
 
 from relay.extras.forwarder.broker import (

@@ -12,8 +12,6 @@ Here, the source and the dead-letter queue are the user's own queues. A `Deferre
 forwarder retries after a pause.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 import time

@@ -4,8 +4,6 @@ A body is never encoded again, so its numbers stay exact. It must be exactly one
 fields or items to the batch.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from hashlib import sha256
 from typing import NamedTuple

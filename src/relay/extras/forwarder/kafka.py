@@ -4,8 +4,6 @@ A partition's committed offset never passes an unacknowledged record. After a re
 same records. Both post each key's records in order and with the same IDs, so Relay stores them once and in order.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

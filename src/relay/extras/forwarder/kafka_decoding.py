@@ -1,7 +1,5 @@
 """Make aiokafka decode header names that are not UTF-8. Its own parser would never get past such a record."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from aiokafka.consumer import fetcher

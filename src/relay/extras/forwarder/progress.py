@@ -1,7 +1,5 @@
 """Print a forwarder's totals on stdout and its failures on stderr, without flooding either."""
 
-from __future__ import annotations
-
 import re
 import time
 from math import inf

@@ -2,8 +2,6 @@
 
 # ruff: noqa: PLC0415 - the brokers' libraries are optional
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from importlib.util import find_spec

@@ -11,8 +11,6 @@ tenant's messages use up that limit, the reader replaces the subscription with a
 messages unacknowledged. That lets it reach the other tenants' messages behind them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import time

@@ -4,8 +4,6 @@ Its own decoders fail on them, and aiormq then rejects the message, which delete
 returns the number of bytes that it consumed, and the value.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from pamqp import decode

@@ -7,8 +7,6 @@ Each message is stored with its item, which is its form in Relay's batch API. A 
 "unreadable", and is stored with its rejection instead.
 """
 
-from __future__ import annotations
-
 import pickle
 import sqlite3
 from collections.abc import Iterable, Iterator

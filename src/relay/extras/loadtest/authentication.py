@@ -3,8 +3,6 @@
 Every signed request is unique, because the gateway would reject a duplicate as a replay.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -1,7 +1,5 @@
 """Create endpoints and a backlog of synthetic events, with the same rows that the gateway would write."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import time

@@ -4,8 +4,6 @@ It consists of database servers with default durability settings, an encryption 
 `bench_environment` block exits, the processes are stopped and the temporary directory is removed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Start the sink, which stands in for all endpoints, and ask it what has arrived. `sink_server` is its process."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 from collections.abc import Iterator

@@ -7,8 +7,6 @@ The process prints its loopback ports as JSON. SIGUSR1 prints its counters, and 
 time. Use it through `sink.start_sink`.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import functools

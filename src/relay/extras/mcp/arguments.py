@@ -3,8 +3,6 @@
 A value is rewritten only if it has one possible meaning. Any other value stays as it is, so that validation rejects it.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 

@@ -4,8 +4,6 @@ A tool reads Relay's API through `reader`. Text that Relay did not write goes un
 `reader.redactor` has masked its secrets. `reader.enter` selects a tenant, and loads the secrets to mask.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Literal
 
 from relay.api_client import PAGE_SIZE

@@ -6,8 +6,6 @@ their format, and learns others from the URLs and sources that a tool reads. It 
 of a secret is no longer recognizable.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from typing import TYPE_CHECKING

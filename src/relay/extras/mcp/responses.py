@@ -1,7 +1,5 @@
 """The parts that all MCP tool responses share. Text that Relay did not write goes only under the key `untrusted`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Annotated, Any

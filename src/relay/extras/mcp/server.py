@@ -1,7 +1,5 @@
 """Serve Relay's MCP tools with the official SDK. Tool names must not change: users grant permissions by name."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from functools import partial

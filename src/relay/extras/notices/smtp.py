@@ -4,8 +4,6 @@ TLS always verifies the certificate, and a failed handshake never falls back to 
 only to this machine.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import ssl

@@ -4,8 +4,6 @@ The portal uses no cookies, because browsers block them in frames. A request wit
 branded page with a script and no customer data. The script requests the same URL with the token and shows the result.
 """
 
-from __future__ import annotations
-
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response

@@ -1,7 +1,5 @@
 """The portal's templates, static files, theme and security headers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from jinja2 import PackageLoader

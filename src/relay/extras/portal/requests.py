@@ -5,8 +5,6 @@ need no CSRF protection. A GET without a token returns the shell, an outer docum
 with the token.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field

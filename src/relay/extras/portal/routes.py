@@ -1,7 +1,5 @@
 """Routes for portal sessions."""
 
-from __future__ import annotations
-
 from fastapi import Request, Response
 
 from relay.extras.portal.services import sessions

@@ -4,8 +4,6 @@ The number of pending acks, their concurrency and their duration are limited. Ea
 unless `close` cancels it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ A mode is a simulated behavior, which the path's first segment selects. The cont
 and configure the receiver.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict
 from collections.abc import Callable, Mapping

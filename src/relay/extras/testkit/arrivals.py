@@ -4,8 +4,6 @@ The log is limited in both requests and bytes. When it is full, the oldest reque
 can tell whether the log is complete.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import OrderedDict, deque
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ Only `/secret` and `DELETE /received` affect how deliveries are handled. Long re
 they do not block deliveries.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass

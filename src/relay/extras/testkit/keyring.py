@@ -4,8 +4,6 @@
 oldest secret or name is evicted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from relay.domain.auth.secret import Secret

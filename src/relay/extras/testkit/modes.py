@@ -4,8 +4,6 @@ All options are validated here, which limits the duration and size of every repl
 replies.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Mapping

@@ -4,8 +4,6 @@ Some replies, such as `Hang`, keep the connection open. Such a connection is clo
 the server stops, or after `MAX_HOLD_SECONDS`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

@@ -1,7 +1,5 @@
 """Serve the receiver with Relay's HTTP server."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable

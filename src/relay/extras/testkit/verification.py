@@ -4,8 +4,6 @@ The signature profiles are implemented from their published specifications and s
 A request passes only if it has at least one signature header and all of them are valid.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

@@ -4,8 +4,6 @@ A character such as U+202E (right-to-left override) makes `gpj.exe` read as `exe
 code points instead. Form controls and URLs keep them, so that submitting a form does not change the user's data.
 """
 
-from __future__ import annotations
-
 import re
 
 _CONTROL = re.compile("[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")

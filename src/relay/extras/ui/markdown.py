@@ -4,8 +4,6 @@ Raw HTML stays text. An image becomes its description, so a page loads nothing f
 absolute web or email address, and opens in a new tab. Unusual text can be slow to parse, so use a thread.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from markdown_it import MarkdownIt

@@ -3,8 +3,6 @@
 The services' sentences use an endpoint's name, because commands take it. A generated one means nothing on a page.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from relay.services.context import Client

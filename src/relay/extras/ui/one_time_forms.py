@@ -4,8 +4,6 @@ Every posted form gets a random token in the hidden field `once`. A handler that
 token first.
 """
 
-from __future__ import annotations
-
 import re
 from itertools import count
 

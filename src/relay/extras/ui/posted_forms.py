@@ -1,7 +1,5 @@
 """Read the forms that the console's and the portal's pages post."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from urllib.parse import parse_qs
 

@@ -4,8 +4,6 @@ Only the start of a payload is read, so its JSON may be cut off anywhere. Number
 field is shown as `"name": value` or `name=value`, like in the payload, so that a search for the shown text finds it.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

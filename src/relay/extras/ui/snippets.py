@@ -6,8 +6,6 @@ where tests run them.
 A "profile" is one of the built-in signature formats, such as Stripe's. An endpoint with `hmac` has a custom format.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

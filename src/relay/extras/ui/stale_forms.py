@@ -7,8 +7,6 @@ the user's other edits. A form without the field is saved as it is.
 A masked secret looks the same after a change. So a form with secrets also has a revision, in the hidden field `seen`.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Liveness, readiness and metrics. These routes need no credential and never wait long for the database."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Annotated, Literal
 

@@ -4,8 +4,6 @@ They replace FastAPI's body reader, which has no size limit, accepts NaN and ret
 checks run in the same order as those of the ingest routes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, ClassVar
 

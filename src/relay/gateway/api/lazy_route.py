@@ -1,7 +1,5 @@
 """Build each FastAPI route on first use. A route takes milliseconds to build, and a process uses few of them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from functools import cached_property

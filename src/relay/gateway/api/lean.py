@@ -7,8 +7,6 @@ Only a plain request that succeeds ends here, or one that meets an outage. Any o
 authenticates it again and words its error. So a use case must change nothing before it rejects a request.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial

@@ -5,8 +5,6 @@ ID. A `Client` is a caller acting in one tenant. Its `looks_in_customers` is tru
 names no tenant. `relay.services.owners` finds the owner.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable
 from functools import wraps
 from typing import Any

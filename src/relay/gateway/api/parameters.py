@@ -3,8 +3,6 @@
 A handler names its request body `body`, and annotates each query parameter, or a model of them, with `Query()`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from inspect import Parameter, signature
 from typing import get_args, get_type_hints

@@ -1,7 +1,5 @@
 """Publish events for the service layer, through the same validation and append path as the ingest routes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from uuid import UUID
 

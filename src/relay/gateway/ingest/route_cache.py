@@ -4,8 +4,6 @@ If an append was based on outdated rules or schemas, the database rejects it and
 immutable, so routes computed from it stay valid until it is replaced.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from itertools import compress, count

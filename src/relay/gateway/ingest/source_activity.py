@@ -7,8 +7,6 @@ A request only replaces a value in memory. A background task writes the values o
 once per interval, and keeps each until it has been written.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from contextlib import suppress

@@ -8,8 +8,6 @@ A record's message is its event name, and its fields are passed as `extra={"fiel
 a `library_message` event with the text as a field.
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -7,8 +7,6 @@ A lock or a database outage can block a background loop. This is logged when it 
 lasts, and when the loop resumes.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Sequence

@@ -3,8 +3,6 @@
 This is a safety net: Relay's own code uses `Secret` and `display_url`. Redaction is idempotent.
 """
 
-from __future__ import annotations
-
 import re
 
 from relay.transports.registry import CHAT_TRANSPORTS

@@ -5,8 +5,6 @@ most `MAX_BUFFER_BYTES` plus `RESERVED_BYTES`. Lines are written in chunks small
 Output from different processes can therefore interleave only if a single line exceeds that size.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import threading

@@ -8,8 +8,6 @@ A "cell" is one element of the array, and `CellLayout` gives each series' positi
 "row" of cells for its own series.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any

@@ -6,8 +6,6 @@ A `Trigger` names the telemetry event that updates a metric, and the field that 
 values of an instance's worker processes are combined.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import nan
 

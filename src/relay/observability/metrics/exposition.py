@@ -6,8 +6,6 @@ and counters never decrease between scrapes.
 Each worker's values are an array of "cells", and `CellLayout` gives each series' position in it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import accumulate
 

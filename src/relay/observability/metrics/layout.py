@@ -7,8 +7,6 @@ A counter or gauge takes one cell. A `LATEST` gauge takes a second cell for its 
 per bound, one for +Inf and one for the sum.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """The types that describe a metric."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

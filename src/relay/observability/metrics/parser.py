@@ -1,7 +1,5 @@
 """Parse `/metrics` output, so that tools can compute rates and quantiles without Prometheus."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each worker writes to its own file (slot) in a shared directory, and any worker 
 instance must use the same process role, directory and endpoint limit.
 """
 
-from __future__ import annotations
-
 import time
 from array import array
 from collections.abc import Callable, Iterable

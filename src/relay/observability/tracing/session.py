@@ -2,8 +2,6 @@
 
 # ruff: noqa: ANN401 - these methods pass requests' own arguments on
 
-from __future__ import annotations
-
 import ssl
 from typing import Any
 

@@ -4,8 +4,6 @@ Emitting never waits for the collector. The queue is bounded, dropped spans are 
 `otlp` is imported only if a collector is configured.
 """
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

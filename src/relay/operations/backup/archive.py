@@ -4,8 +4,6 @@
 the record of the restore commit together.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -4,8 +4,6 @@ Its runs rewrite a file in the data directory. The file is empty after a success
 without that file makes no copies.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

@@ -7,8 +7,6 @@ of the renewal and the start time of the owner's process.
 A partial file is one that is still being written.
 """
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ A backup's "obstacles" are the dependencies of Relay's tables on other objects t
 empty database.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

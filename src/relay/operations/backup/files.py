@@ -1,7 +1,5 @@
 """Create a backup's file. Only its owner can read it, and it gets its name only when it is complete and on disk."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager

@@ -1,7 +1,5 @@
 """Run `pg_dump` and `pg_restore`, and report the progress of long steps."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import os

@@ -5,8 +5,6 @@ The file, its schema version and the encryption keys are checked before the data
 A restore moves the journal's positions forward, so that no position from after the backup is issued again.
 """
 
-from __future__ import annotations
-
 from contextlib import AsyncExitStack, aclosing
 from datetime import datetime
 from functools import partial

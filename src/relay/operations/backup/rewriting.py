@@ -4,8 +4,6 @@ Comments, function bodies and ordinary strings never change: each pattern also m
 match inside them. Table data does not pass through this module.
 """
 
-from __future__ import annotations
-
 import re
 
 # An SQL identifier, with or without double quotes.

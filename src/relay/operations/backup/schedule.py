@@ -9,8 +9,6 @@ copy, each check writes a "claim", which is a timestamp, to the database and to 
 is later than the database's, a copy wrote it. The installation whose process started later then begins a new series.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

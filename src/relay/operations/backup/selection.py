@@ -3,8 +3,6 @@
 Other objects may need extensions, schemas or roles that the target lacks, so a restore tries them separately.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

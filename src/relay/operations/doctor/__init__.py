@@ -7,8 +7,6 @@ documents. With database access, this process produces them, and otherwise a gat
 own in the database, and those take precedence as the "effective" settings.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """Find the endpoints that use explicit acks, but have no key with which to send them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING

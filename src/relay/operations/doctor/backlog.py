@@ -4,8 +4,6 @@ These are warnings rather than failures, because the cause is outside Relay: a f
 long-running transaction.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Literal
 

@@ -1,7 +1,5 @@
 """Report the last backup's age. Problems are only warnings, because Relay still accepts and delivers events."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Check the broker, if one is configured, without writing to it or creating a consumer."""
 
-from __future__ import annotations
-
 from relay import broker as transport
 from relay.app.wiring.broker import broker_address
 from relay.broker import BrokerAddress, BrokerUnavailable

@@ -3,8 +3,6 @@
 A difference between the clocks counts as skew only if network latency cannot explain it.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from relay.operations.doctor.findings import Finding, ok, warning

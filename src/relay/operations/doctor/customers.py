@@ -4,8 +4,6 @@ A few failing customers are a warning. If a large share of them fails (a widespr
 the cause may be on Relay's side.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 The checks write nothing. They are skipped if the server is unreachable.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from datetime import UTC, datetime

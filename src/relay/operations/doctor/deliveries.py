@@ -5,8 +5,6 @@ by tenant. In a response, `closed_lanes` has the blocked endpoints by cause, `de
 and the verdicts `warn` and `page` mean warning and critical.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine, Mapping
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 The time and the number of requests are bounded, however many tenants and endpoints there are.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Check the endpoints' subscriptions, certificates and keys, or report the status of one endpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 

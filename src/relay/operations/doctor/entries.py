@@ -5,8 +5,6 @@ measurement, such as the number of dead letters. It joins the entry for its subj
 on a separate line of notes.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

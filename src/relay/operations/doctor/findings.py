@@ -1,7 +1,5 @@
 """Result types and timeouts for the `relay doctor` checks."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from dataclasses import dataclass

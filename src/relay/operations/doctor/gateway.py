@@ -1,7 +1,5 @@
 """Check that a gateway responds at RELAY_URL and is ready."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field

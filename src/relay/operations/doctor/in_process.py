@@ -1,7 +1,5 @@
 """Get the API's documents from the services in this process, as an operator, so that no gateway has to run."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, cast
 
 from pydantic import BaseModel

@@ -1,7 +1,5 @@
 """Check this machine's settings, ports, disk space and TLS files."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Warn about notices that reach nobody, because a tenant has no recipient or emails cannot be sent."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

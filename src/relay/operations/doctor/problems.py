@@ -4,8 +4,6 @@ An open problem is a lasting failure that Relay has detected, such as a failing 
 console's overview and notices show the same list.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 A probe only opens a connection. The egress settings decide which addresses Relay may connect to.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Find the settings of the running services, which `relay doctor` checks instead of those in its own shell."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Check the database's connection limit, and find sessions that block or slow Relay."""
 
-from __future__ import annotations
-
 from relay.app.connections import check_connections, dispatcher_connections, gateway_connections, total_connections
 from relay.app.installation import one_line
 from relay.operations.doctor.findings import NOT_CHECKED, Finding, Findings, failure, ok, warning

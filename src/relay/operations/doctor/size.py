@@ -1,7 +1,5 @@
 """Project the database's size from recent traffic and the retention settings."""
 
-from __future__ import annotations
-
 from relay.app.installation import one_line
 from relay.app.wiring.runtime import system_runtime
 from relay.domain.disk import LOW_DAYS

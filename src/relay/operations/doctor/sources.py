@@ -4,8 +4,6 @@ A "flow" is the route of events from a source to its endpoints. A subscription t
 sends, gets nothing if the tenant has them turned off.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ A checkout keeps them in the top-level `ops`, except for the runbooks, which are
 this module to copy them into a wheel, so it can import only the standard library.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

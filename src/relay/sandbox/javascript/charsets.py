@@ -1,7 +1,5 @@
 """Decode text for a script's `TextDecoder`. Codecs load on import, because a confined worker cannot open files."""
 
-from __future__ import annotations
-
 import codecs
 import json
 from base64 import b64decode

@@ -11,8 +11,6 @@ may run several times, with different representations (`Integers`):
 - BOXED: every large integer is an object (a "box") that becomes a double in arithmetic.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

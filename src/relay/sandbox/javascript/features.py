@@ -8,8 +8,6 @@ The engine gives all code the same file name. To tell stack frames apart, the wh
 the script starts on line 2. Prelude files therefore need semicolons, and their comments need lines of their own.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from pathlib import Path

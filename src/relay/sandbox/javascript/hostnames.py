@@ -3,8 +3,6 @@
 The URL Standard uses UTS 46, which allows more names than `idna.encode` does, such as those with emoji or underscores.
 """
 
-from __future__ import annotations
-
 import codecs
 from unicodedata import bidirectional
 from urllib.parse import unquote

@@ -7,8 +7,6 @@ This module also rewrites scripts so that they work with BigInts. It has no Java
 is in code or in a string, it changes the text there and checks whether the script still compiles.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from decimal import Decimal

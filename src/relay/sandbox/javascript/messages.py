@@ -1,7 +1,5 @@
 """The messages between a script worker and its parent."""
 
-from __future__ import annotations
-
 import msgspec
 
 from relay.domain.transformations.script import MAX_CPU_SECONDS, ScriptFailure

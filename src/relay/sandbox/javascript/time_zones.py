@@ -1,7 +1,5 @@
 """Look up time zone offsets for scripts. The data is read on import, because a confined worker cannot open files."""
 
-from __future__ import annotations
-
 import os
 from datetime import datetime
 from functools import lru_cache

@@ -3,8 +3,6 @@
 Confinement is a seccomp filter that limits the process's system calls. Customers' scripts run only with it.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 import msgspec

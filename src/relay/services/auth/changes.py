@@ -4,8 +4,6 @@ All credentials share one version number, which is used for optimistic locking. 
 holds a lock while it runs. An apply is a run of `relay apply`, which makes many changes in one transaction.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Manage API keys. You cannot create a key with more permissions or a longer life than your own."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Request and response models for API keys."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field, field_validator, model_validator

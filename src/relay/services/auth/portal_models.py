@@ -1,7 +1,5 @@
 """Request and response models for an organization's portal settings."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, replace
 from typing import Annotated
 

@@ -4,8 +4,6 @@ Most fields are generated from `SETTINGS`, which declares each tenant setting on
 `LIMITS` under `limits`, and has the others at the top level.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable
 from dataclasses import fields

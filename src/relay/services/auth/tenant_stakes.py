@@ -1,7 +1,5 @@
 """Work out what changing a tenant or deleting a customer puts at stake."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from uuid import UUID
 

@@ -7,8 +7,6 @@ A `reference` is a tenant's ID or a customer's uid. `caller.home` is set only wh
 its credential's own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

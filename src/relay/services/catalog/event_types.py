@@ -1,7 +1,5 @@
 """Manage the event catalog, which describes each event type and gives an example of its payload."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace

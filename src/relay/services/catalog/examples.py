@@ -1,7 +1,5 @@
 """Find the example of each event type. One that Relay assembles is used only if the type's schema accepts it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Export the event catalog as an OpenAPI 3.1 document."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import re

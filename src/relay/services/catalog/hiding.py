@@ -4,8 +4,6 @@ Schemas often share a list or a union of all types. Any writer can store one, an
 read filters them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections.abc import Iterator, Sequence

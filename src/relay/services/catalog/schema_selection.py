@@ -4,8 +4,6 @@ A catalog's `numbers` maps a tenant and an event type to its schemas' version nu
 has the tenants that require a schema for every type.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec import Struct

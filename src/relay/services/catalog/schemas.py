@@ -1,7 +1,5 @@
 """Store and list the JSON Schemas of event types. A schema is always returned as the exact bytes that were stored."""
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass
 from typing import Annotated

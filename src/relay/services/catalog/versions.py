@@ -4,8 +4,6 @@ A version is a channel that at least one type documents. A reader on a version d
 versions have. A reader on no version can get any type.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Collection
 from contextlib import aclosing
 

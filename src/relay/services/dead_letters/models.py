@@ -1,7 +1,5 @@
 """Request and response models for dead letters. Bulk filters reject unknown fields and nulls to catch mistakes."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field, field_validator

@@ -1,7 +1,5 @@
 """Page through the dead letters of a scope, one tenant after another."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 An endpoint with channels gets only the events that have one of them. The check samples recent events of each type.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind

@@ -8,8 +8,6 @@ organization itself, not to its customers. `is_complete` is false if the count s
 `HANDLER_FIELDS`, handlers have separate defaults.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

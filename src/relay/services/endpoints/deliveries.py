@@ -1,7 +1,5 @@
 """List an endpoint's deliveries."""
 
-from __future__ import annotations
-
 from typing import Literal
 from uuid import UUID
 

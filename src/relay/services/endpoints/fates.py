@@ -1,7 +1,5 @@
 """Work out what a change does to each of an endpoint's undelivered events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Report the health of endpoints. Results include the status codes of responses, but never their bodies."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 from uuid import UUID

@@ -4,8 +4,6 @@ The text is an ID, else a name, else the label that pages show, else a URL. Remo
 deliveries remain. A name is unique only within a tenant, and a label need not be unique at all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass

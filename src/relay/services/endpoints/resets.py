@@ -1,7 +1,5 @@
 """Reset an endpoint's options to the values that a new endpoint of the same kind would get."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 Fields for scalar options are generated from their declarations in `EndpointConfig`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """The facts about a tenant that decide an endpoint's configuration and warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any

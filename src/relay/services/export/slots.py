@@ -1,7 +1,5 @@
 """Limit the exports that one process runs at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -6,8 +6,6 @@ A preview's count of lost events does not reveal this mistake. Joining a channel
 excludes all of its events. Leaving a channel is expected to lose its events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 

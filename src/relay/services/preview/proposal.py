@@ -1,7 +1,5 @@
 """The validated changes that a preview tries together on recent events, without saving them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from relay.domain.endpoints.config import Endpoint, EndpointConfig

@@ -6,8 +6,6 @@ The search starts with a window of the tenant's newest events. Busy types can fi
 rule's types are also looked up one by one. A preview's sample takes turns among types, so that it includes rare ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from uuid import UUID
 

@@ -4,8 +4,6 @@ A preview has one part for each endpoint or event type that it tries. Each part 
 effects. The totals count an event only once, even if several parts check it.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from datetime import datetime

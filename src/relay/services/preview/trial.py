@@ -4,8 +4,6 @@ A preview tries a configuration change on a sample of stored events. It has one 
 that it tries. The parts run in turn and share the budget.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
 from uuid import UUID

@@ -5,8 +5,6 @@ queue runs one preview at a time, which holds at most one database connection an
 the queue rests for as long as the preview took, up to `MAX_REST_SECONDS`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

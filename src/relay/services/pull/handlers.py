@@ -3,8 +3,6 @@
 A listener is a running `relay listen`, which forwards copies of events to a developer's machine.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any

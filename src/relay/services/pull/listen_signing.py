@@ -3,8 +3,6 @@
 `relay listen` asks just before it sends each event, because some handlers accept a signature for only a few seconds.
 """
 
-from __future__ import annotations
-
 from base64 import b64encode
 from urllib.parse import urlsplit
 

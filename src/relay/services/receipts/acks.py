@@ -1,7 +1,5 @@
 """Acknowledge a delivery through the API. `relay.domain.delivery.acks` states who may do that."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.domain import ids

@@ -1,7 +1,5 @@
 """Cancel whole events, so that nobody can send them again, or undo that."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import Field

@@ -5,8 +5,6 @@ attempt's own record. The delivery's `last_error` also holds other causes, so it
 record expires.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A try is an attempt, or a failure inside Relay that left no attempt on record. A
 whose `last_error` is then the only evidence.
 """
 
-from __future__ import annotations
-
 import re
 
 from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code

@@ -3,8 +3,6 @@
 Relay does not store a script's output. It stores a `ScriptRun`, with the script's revision and the output's hash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Request and response models for replays, which resend past events to one endpoint."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

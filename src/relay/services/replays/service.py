@@ -1,7 +1,5 @@
 """Start, read and cancel replays. A replay is a background job that resends past events to one endpoint."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.domain import ids

@@ -4,8 +4,6 @@ Results of slow queries are cached longer, so that the query runs at most 5% of 
 than 30 seconds.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Protocol
 

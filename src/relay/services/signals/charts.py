@@ -1,7 +1,5 @@
 """Report delivery attempts over time. The counts come from rollups, and lag by up to ten seconds."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from uuid import UUID

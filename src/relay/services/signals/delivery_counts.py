@@ -1,7 +1,5 @@
 """Report how a period's deliveries ended. Dispatchers count them in the background."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import asdict
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Translate the exceptions of the source stores."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

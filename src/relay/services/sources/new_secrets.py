@@ -1,7 +1,5 @@
 """Decide the overlap of the secret that a vendor source replaces, and retry its kept requests after a change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from relay.domain.auth.secret import Secret

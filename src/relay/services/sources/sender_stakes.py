@@ -4,8 +4,6 @@ That sender is another account at the vendor, an organization that takes over it
 vendor that reuses an application's name.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from uuid import UUID
 

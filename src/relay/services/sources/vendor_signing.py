@@ -1,7 +1,5 @@
 """Decide who may act as a source's vendor, and whether Relay can sign for it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from uuid import UUID
 

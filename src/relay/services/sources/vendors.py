@@ -1,7 +1,5 @@
 """Create, change and rotate vendor sources for the use cases in `sources`, which translate the exceptions."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from pydantic import SecretStr

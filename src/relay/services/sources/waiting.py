@@ -4,8 +4,6 @@ The secret may belong to another account at the vendor, as in a switch from test
 distinguish that from a rotation, and would sign the old account's events as the new one's.
 """
 
-from __future__ import annotations
-
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.vendor_conflicts import has_public_key

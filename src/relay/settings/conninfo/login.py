@@ -3,8 +3,6 @@
 Nothing else in the string changes while a process runs, so that all of its connections reach the same database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Relay's driver, asyncpg, supports only some of libpq's parameters. One that asks
 is rejected. One that is safe to ignore causes a warning.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Split a connection string into parameters, and translate other drivers' spellings into libpq's."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from ipaddress import IPv6Address

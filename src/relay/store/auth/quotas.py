@@ -15,8 +15,6 @@ A test measures the first figure. The others are calculated from the limits. Fre
 of per day: with 50 endpoints and 10 deleted ones, a customer can send an event four times to each, or 240 times.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

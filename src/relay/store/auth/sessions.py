@@ -4,8 +4,6 @@ Only the hash of a session token is stored. A closed or expired session stops wo
 session has no permissions of its own: its API key or its user's role is checked on every request.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from relay.domain.auth.credentials import hash_secret

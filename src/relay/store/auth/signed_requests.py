@@ -4,8 +4,6 @@ Each request is stored with its fingerprint (a hash of the request). While the s
 the fingerprint of the original request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 

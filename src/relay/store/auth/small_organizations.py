@@ -1,7 +1,5 @@
 """Find a small organization's customers, so that a list can visit them instead of skipping other tenants' rows."""
 
-from __future__ import annotations
-
 from relay.store.db.calls import Connection, on
 
 MAX_CUSTOMERS = 500

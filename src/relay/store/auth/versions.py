@@ -8,8 +8,6 @@ An apply (`relay apply`) makes many changes in one shared transaction, and locks
 its tenant's other changes with an advisory lock. Before it commits, it checks that the credentials have not changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 import asyncpg

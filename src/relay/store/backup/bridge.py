@@ -5,8 +5,6 @@ then forwards bytes in both directions. `DATABASE_URL` therefore means the same 
 no password is passed to another process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import struct
 import tempfile

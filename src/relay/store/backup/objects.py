@@ -1,7 +1,5 @@
 """Find the objects that a backup must omit, and those that would prevent its restore."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.store.db.calls import on

@@ -4,8 +4,6 @@ A load is one transaction that also moves the journal positions forward. If it f
 empty, so there is never a restored database that could issue a position twice.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Iterator
 from contextlib import aclosing, asynccontextmanager, contextmanager
 from dataclasses import dataclass

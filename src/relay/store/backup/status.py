@@ -8,8 +8,6 @@ A restored database gets a new status and a new series. A trial restore therefor
 installation that it came from.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import astuple, replace

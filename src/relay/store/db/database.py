@@ -10,8 +10,6 @@ connection is therefore one transaction that sends its own settings and caches n
 Inside `track_timelines`, a connection also records its server's PostgreSQL timeline, so that a failover can be noticed.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import math

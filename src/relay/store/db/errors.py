@@ -3,8 +3,6 @@
 A driver exception escapes the store only if it indicates a bug.
 """
 
-from __future__ import annotations
-
 import re
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """A lock that is fair across tenants."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator

@@ -3,8 +3,6 @@
 All queries are read-only. They work on an unmigrated database unless their docstring says otherwise.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID

@@ -6,8 +6,6 @@ When no index covers all filters, rows are scanned in growing batches until the 
 Cursors are immutable keys, so concurrent writes cannot cause an existing row to be skipped or repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Inside `sharing`, every connection that the same task borrows is the given one. 
 from a store must end the whole block.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager

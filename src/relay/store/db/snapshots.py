@@ -1,7 +1,5 @@
 """Find the open transaction that keeps PostgreSQL from removing Relay's old row versions."""
 
-from __future__ import annotations
-
 from relay.domain.snapshots import OldSnapshot
 from relay.store.db.database import Database
 

@@ -10,8 +10,6 @@ parameter's declaration, and is replaced with its position on loading. A stateme
 name them. `relay.store.db.calls` runs statements.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

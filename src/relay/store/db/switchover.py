@@ -5,8 +5,6 @@ connection is read-only, the process therefore looks for a writable server. When
 process closes its connections to other servers. Their users reconnect, as they do after a restart of the database.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from datetime import datetime

@@ -7,8 +7,6 @@ At a quorum of 1 (`quorum=False`), the server's epoch stands in for its timeline
 which a restart or a failover changes. It is recorded only if the server has synchronous standbys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

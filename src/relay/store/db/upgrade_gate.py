@@ -14,8 +14,6 @@ A cached query plan skips the fence. An older session therefore takes the adviso
 and the fence is raised only while no such session holds the lock.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 import asyncpg

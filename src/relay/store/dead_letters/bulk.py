@@ -3,8 +3,6 @@
 A dead letter is either a dead delivery or an "unrouted" event, which matched no routing rule and has no deliveries.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field

@@ -4,8 +4,6 @@ Such an endpoint wants only the latest event of each ordering key and type. A de
 event exists. It may be outdated if Relay cannot tell, for example because later events were erased or pruned.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from relay.domain.events.routing import RuleSet

@@ -1,7 +1,5 @@
 """Apply the current routing rules to unrouted events, which matched no rule when they arrived."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import compress
 from uuid import UUID

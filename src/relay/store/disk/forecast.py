@@ -5,8 +5,6 @@ space that pending deliveries (the backlog) still need. The reserve is for deliv
 `relay.domain.disk` has the rules.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 

@@ -9,8 +9,6 @@ A write of a mebibyte or more is large. When space is short, each large write mu
 that all processes share. A write can take slot N only if N writes of its size fit.
 """
 
-from __future__ import annotations
-
 import fcntl
 import math
 import os

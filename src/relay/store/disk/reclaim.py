@@ -10,8 +10,6 @@ to free space that need almost none:
 - Rewriting replaces a nearly empty table with a compact copy.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import AsyncIterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Operational events are the `relay.*` events that Relay itself publishes, for exa
 retries. Once they have a subscriber, each pending delivery can cause some, and so needs more disk space.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 from dataclasses import replace

@@ -4,8 +4,6 @@ The reserve is the space that new events may not use. The file keeps other progr
 deleted when the database needs the space.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import shutil

@@ -6,8 +6,6 @@ when no secret is encrypted with it.
 A key's marker is its row in the database, which records whether the key is retired: see `relay.store.encryption.keys`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass

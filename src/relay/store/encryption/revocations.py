@@ -4,8 +4,6 @@ They form one encrypted row of `secrets`, so a backup does not expose them to gu
 encryption key. Retention deletes the row with its owner's other secrets.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import dataclass
 from uuid import UUID

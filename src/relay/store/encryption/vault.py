@@ -4,8 +4,6 @@ The first key in the list is the newest and is used for encryption. All keys are
 identified by a fingerprint that does not reveal the key. Plaintext is always returned as a `Secret`.
 """
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode
 from collections.abc import Sequence
 from hashlib import sha256

@@ -3,8 +3,6 @@
 The egress policy decides which network addresses Relay may connect to.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID

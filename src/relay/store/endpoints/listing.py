@@ -1,7 +1,5 @@
 """Choose the statement that reads a page of endpoints from the fewest rows."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import asyncpg

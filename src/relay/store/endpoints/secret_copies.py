@@ -8,8 +8,6 @@ secret until the endpoint gets another one.
 source's secret.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from typing import NamedTuple
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Read which sources a tenant has, and which events its endpoints ask for."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection
 from dataclasses import fields

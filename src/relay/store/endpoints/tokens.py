@@ -3,8 +3,6 @@
 The row is an encrypted cache. It reads as empty if it was written for other options or with a key that is gone.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import NamedTuple
 from uuid import UUID

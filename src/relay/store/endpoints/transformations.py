@@ -1,7 +1,5 @@
 """Store scripts as numbered revisions that never change, so that an attempt's output can be recomputed."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import replace

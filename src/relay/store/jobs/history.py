@@ -3,8 +3,6 @@
 The `JobKind` must have a `history`, which describes how its table keeps these jobs.
 """
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import asyncpg

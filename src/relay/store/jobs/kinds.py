@@ -7,8 +7,6 @@ a block for each kind, and fills in fields such as `{job.table}`. The table's al
 A job runs in short steps. Tenants take turns: each step goes to the next tenant's job that has waited longest.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

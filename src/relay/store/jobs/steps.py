@@ -4,8 +4,6 @@ Tenants take turns. A step is one transaction that waits only briefly for locks.
 and backs off, so it holds up no other job.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from dataclasses import dataclass

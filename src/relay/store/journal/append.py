@@ -7,8 +7,6 @@ A single event without special options first tries a cheaper statement, the fast
 general statement for batches runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass

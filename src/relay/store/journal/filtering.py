@@ -3,8 +3,6 @@
 Filtering a large payload can take seconds, so a background thread filters such payloads, one at a time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Read stored events in order to match them against routing rules, as re-drives, replays and filter tests do."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

@@ -4,8 +4,6 @@ Each is written in the transaction of its cause. Appending locks the position co
 be the last step of its transaction.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from uuid import UUID

@@ -8,8 +8,6 @@ A response that waits for a slow client holds only one copy. It gives up its tur
 for unsent responses. A read waits while its own tenant's unsent responses, or everyone's, fill that budget.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext

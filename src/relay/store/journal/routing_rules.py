@@ -4,8 +4,6 @@ The first load reads all rules in pages, and later loads read only the changes. 
 therefore does not grow with the number of endpoints. The rules in a snapshot always match its version numbers.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Sample recent events, to preview the effect of a configuration change. Receipts are returned newest first."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Sample the newest events of each of an organization's types, to find the types that lack a channel."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from itertools import islice

@@ -7,8 +7,6 @@ An event's position is its number within one of the journal's partitions. Positi
 for those that were pruned or that a restore from a backup skipped. Independently of that, events are stored by day.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import date

@@ -7,8 +7,6 @@ exports without an `until`. If the clock was only briefly behind, the shifted wa
 extend `max_age_seconds` and dead letters' retention by its own length, to at most double.
 """
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 from relay.domain.telemetry.events import ClockSetBack, Listener

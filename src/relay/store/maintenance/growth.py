@@ -1,7 +1,5 @@
 """Measure how fast the database grows, without scanning a table."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.store.db.database import Database

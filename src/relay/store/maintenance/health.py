@@ -3,8 +3,6 @@
 At most one process at a time holds the reporting lock and measures the queue.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import sys

@@ -1,7 +1,5 @@
 """Find the background loops that may have work, with one read-only query."""
 
-from __future__ import annotations
-
 from relay.domain.telemetry.events import Loop
 from relay.store.db.database import Database
 

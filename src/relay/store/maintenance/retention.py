@@ -5,8 +5,6 @@ idempotency key that was just reused is kept. The journal positions of deleted e
 them from lost events.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from datetime import date
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Store the settings of the gateway and of the dispatcher that started last."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 

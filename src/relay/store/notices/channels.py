@@ -4,8 +4,6 @@ The search starts from the sample that a change of those channels checks. A type
 which has a default channel, really missed one of its events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

@@ -3,8 +3,6 @@
 In this module, a subject is an endpoint or a source that may have a problem.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta

@@ -6,8 +6,6 @@ At most one process holds the publishing lock. A stalled or unreachable holder l
 `LEADER_IDLE_TIMEOUT_SECONDS`. The holder tracks in memory which deliveries it has published.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass

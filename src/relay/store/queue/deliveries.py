@@ -6,8 +6,6 @@ and how to classify responses.
 An apply (`relay apply`) changes a tenant's configuration in one long transaction, which locks its endpoints.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from uuid import UUID

@@ -4,8 +4,6 @@ Each call is one transaction. It also writes the operational events with which R
 subscribers. Several processes can call at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

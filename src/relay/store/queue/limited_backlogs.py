@@ -5,8 +5,6 @@ Each finding is a `BacklogLimited`, which this module calls a notice. It names t
 The dispatcher that reports the queue metrics stores them. The API, the console and `relay doctor` only read them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

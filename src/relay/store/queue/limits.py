@@ -1,7 +1,5 @@
 """The limits that apply to claims in addition to each endpoint's own."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID

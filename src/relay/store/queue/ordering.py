@@ -7,8 +7,6 @@ At an endpoint with `latest_only`, a later delivery of the same series replaces 
 deliveries that share an ordering key, a type and a vendor source.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ handles only "plain successes": first attempts that do nothing but acknowledge t
 An apply (`relay apply`) changes a tenant's configuration in one long transaction, which locks its endpoints.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter

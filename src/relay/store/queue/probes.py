@@ -1,7 +1,5 @@
 """Let a user's action probe an endpoint: send it a trial request before its circuit breaker's cooldown ends."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from uuid import UUID
 

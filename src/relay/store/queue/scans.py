@@ -7,8 +7,6 @@ Claims read each endpoint's queue from a stored position. A delivery that commit
 a scan moves the position back when it finds one.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

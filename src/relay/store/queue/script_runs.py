@@ -1,7 +1,5 @@
 """Read and store script runs, which record each run of an endpoint's transformation script for a delivery."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

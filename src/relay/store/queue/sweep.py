@@ -1,7 +1,5 @@
 """Page through the endpoints with a maintenance statement, so that one endpoint's backlog cannot starve the others."""
 
-from __future__ import annotations
-
 import asyncpg
 
 from relay.store.db.calls import on

@@ -1,7 +1,5 @@
 """Cancel a pending delivery, or end its wait. Call these in a transaction."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.domain.delivery.lifecycle import DeliveryStatus

@@ -12,8 +12,6 @@ The scan finds deliveries if the first responder is busy, slow or gone. While wa
 find nothing, its pause doubles.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Sequence
 from uuid import UUID

@@ -5,8 +5,6 @@ takes about as long as ten writes to the journal. A warm-up only saves time, so 
 not stop the service.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from contextlib import AsyncExitStack, contextmanager

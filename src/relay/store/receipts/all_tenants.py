@@ -4,8 +4,6 @@ No index orders receipts by organization, because it would slow down every appen
 from the narrowest index available, and then checks their tenants and the filters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -3,8 +3,6 @@
 The "head" of an ordering key is its first delivery, for which the key's other deliveries wait.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Read the current settings of the endpoints that have no delivery of an event."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID

@@ -4,8 +4,6 @@ Attempts have no index by tenant or time, because every delivery would pay for i
 tenants to endpoints, deliveries and attempts. Each read is one statement, and nothing is held between reads.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime, timedelta

@@ -9,8 +9,6 @@ the type index, and source names in the source index. A batch's `floor` is the r
 no older receipts remain.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ its `floor` and its matches. The floor is the ID at which it ended, or None if n
 `scan_page` calls a scan at most once for each batch size in `WINDOWS`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Find the tenant that an id or a name belongs to."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from typing import Literal, NamedTuple

@@ -3,8 +3,6 @@
 Every query filters by tenant or takes ids that were already checked against the tenant.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """Summarize the progress of listed events. The database aggregates, because a page can have thousands of deliveries."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Match the events that *passed* an endpoint: they arrived while it was turned off, and so have no delivery."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple

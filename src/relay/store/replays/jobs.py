@@ -1,7 +1,5 @@
 """Create, read and cancel replay jobs. Dispatchers carry them out: see `relay.store.replays.steps`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict, astuple, dataclass, fields
 from uuid import UUID

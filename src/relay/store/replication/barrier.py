@@ -12,8 +12,6 @@ A failover can lose a commit, so a caller passes the PostgreSQL timeline of its 
 quorum of 1, it passes the server's epoch instead. That is the start time, which a restart or a failover changes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import AsyncIterator

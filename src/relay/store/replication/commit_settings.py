@@ -1,7 +1,5 @@
 """The server settings that decide how durable a commit is. Reading them needs no WAL or replication function."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.domain.quorum import parse_standby_names

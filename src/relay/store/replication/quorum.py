@@ -4,8 +4,6 @@ Data has reached the quorum when it is on disk on the primary and on the require
 `synchronous_standby_names` count. This module reads the current state, and the `barrier` module waits for it to change.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple
 

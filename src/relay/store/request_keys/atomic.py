@@ -3,8 +3,6 @@
 The key, the change and the response are written in one transaction, so a key exists only if its change was made.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.store.db.calls import Connection, on, read_row

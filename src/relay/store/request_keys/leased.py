@@ -4,8 +4,6 @@ A request reserves its key before it runs, without holding a connection. The key
 dies, because its change may have been committed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.store.db.calls import on

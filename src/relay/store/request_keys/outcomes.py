@@ -1,7 +1,5 @@
 """The outcomes of claiming a key that another request has used."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.store.db.errors import StoreBusy

@@ -5,8 +5,6 @@ a boundary between blocks of the word index, which all tenants share. It would r
 arrived, so it is encrypted.
 """
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 
 from relay.domain.auth.secret import Secret

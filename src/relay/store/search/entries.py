@@ -16,8 +16,6 @@ The lowest byte of a word's hash selects a bucket of sorted entries. An entry ha
 Changing the hashes or the rules for words needs a new table, because released versions keep using the current one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from bisect import bisect_left

@@ -8,8 +8,6 @@ An erasure or deletion empties its blocks in the same transaction, and cancels t
 search reads the events of an empty or missing block directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta

@@ -1,7 +1,5 @@
 """Examine one window (batch) of events for a search. PostgreSQL discards most, and the rest are checked here."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A small organization is measured on demand. That would take seconds for a large 
 queue metrics measures it and stores the result. Large organizations take turns.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A day's totals are recomputed until they include all the data recorded for that 
 skew them.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from datetime import UTC, date, datetime, time, timedelta

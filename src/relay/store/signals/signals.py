@@ -4,8 +4,6 @@ A dead letter is counted when it is created, and stays counted if it is re-drive
 the tenant's number of endpoints, not its number of deliveries. Daily rollups are in `signal_rollup`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Measure the throughput and backlog of a set of tenants."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import astuple, dataclass
 from datetime import datetime, timedelta

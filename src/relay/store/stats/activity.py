@@ -1,7 +1,5 @@
 """Count the active and failing customers of organizations."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -12,8 +12,6 @@ In `attempt_stats`, minutes are merged into hours after an hour, and hours into 
 30 days.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """Count deliveries by outcome, one hour at a time, and add up those counts for a period."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta

@@ -8,8 +8,6 @@ reads their attempts. IDs are UUIDv7, so a range of IDs is also a period. There 
 - An irregular delivery failed, was retried or was sent late. See irregular_deliveries.sql for how it is found.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta

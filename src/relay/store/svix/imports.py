@@ -4,8 +4,6 @@ A record is a JSON object in the item's row. The database maintains `importedAt`
 `writtenAt`, when an import last changed it. The import sets the other fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, Literal

@@ -7,8 +7,6 @@ without such endpoints needs neither keys nor settings.
 A row in `schema_backfills` records that the conversion has finished. A new database starts with that row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from relay.domain.endpoints.handlers import HandlerDefaults

@@ -7,8 +7,6 @@ source. The metadata alone grants nothing.
 Throughout, `vendors` holds the tenant's vendor sources by name.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Build the hostnames of AWS services. The tests compare every name with botocore's."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from relay.domain.egress.aws_regions import is_aws_region

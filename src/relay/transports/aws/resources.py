@@ -5,8 +5,6 @@ here, because a compatible server such as MinIO names its own. The `hosts` modul
 of a hostname. Error messages never repeat the input, which may contain a credential.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 from urllib.parse import quote, unquote

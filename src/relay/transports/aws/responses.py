@@ -5,8 +5,6 @@ AWS's error code. An unknown client error counts as a configuration error, which
 dead-letter a backlog.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from html import unescape

@@ -1,7 +1,5 @@
 """Decide which AWS servers an endpoint's calls go to, and under whose identity."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.domain.endpoints.config import TlsOptions

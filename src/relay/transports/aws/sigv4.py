@@ -3,8 +3,6 @@
 botocore's signer is several times slower, and importing it adds about 20 MiB to a process. The tests compare the two.
 """
 
-from __future__ import annotations
-
 import hmac
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -10,8 +10,6 @@ such as `<@`. A match without a stem is not a mention.
 A mention's "sign" is its `@` or `!`, and its "name" says whom it notifies, such as `here` or a user's ID.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Awaitable, Callable, Iterator

@@ -7,8 +7,6 @@ so only forms that need no escaping are accepted. The token is sent only in the 
 
 # ruff: noqa: ARG002 - all drivers share the same method signatures
 
-from __future__ import annotations
-
 import re
 from abc import abstractmethod
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A notice's text is plain, and its indented lines are commands. Shortening keeps the link, and never cuts a command.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace

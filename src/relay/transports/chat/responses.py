@@ -1,7 +1,5 @@
 """Helpers for interpreting a chat platform's JSON response."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ The platform is a chat service, such as Slack. An output is a message if it has 
 all of its fields. Any other output is data, and is shown like a payload.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Mapping

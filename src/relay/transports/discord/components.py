@@ -1,7 +1,5 @@
 """Recognize the components of a Discord message, such as buttons, and fit them to their limits."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 

@@ -1,7 +1,5 @@
 """Validation, defaults, redaction and messages for Discord endpoints, which use the "execute webhook" API."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from urllib.parse import parse_qsl

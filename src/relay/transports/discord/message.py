@@ -1,7 +1,5 @@
 """Fit a script's Discord message to the length limits, and allow only the mentions that the script asks for."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

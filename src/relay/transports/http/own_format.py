@@ -3,8 +3,6 @@
 They are added to a finished request, so that the signature covers exactly what is sent.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.domain.auth.secret import Secret

@@ -1,7 +1,5 @@
 """Find the credentials in an HTTP endpoint's URL, headers and signatures."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

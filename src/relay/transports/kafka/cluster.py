@@ -5,8 +5,6 @@ survives. The "bootstrap" brokers are those in the endpoint's URL. The "advertis
 metadata. A "lookup" is a request for that metadata.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

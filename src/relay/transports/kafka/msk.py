@@ -1,7 +1,5 @@
 """Build the bearer token with which Amazon MSK checks an IAM identity."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """Parse `kafkas://HOST:PORT,HOST:PORT/TOPIC`. The scheme `kafka` means no TLS. No error quotes the URL."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Publish messages with a self-signed token (Google's AIP-4111), which needs no token server."""
 
-from __future__ import annotations
-
 from math import inf
 
 from joserfc import jwt

@@ -1,7 +1,5 @@
 """Build the body of a publish call, and classify its response."""
 
-from __future__ import annotations
-
 import json
 import re
 

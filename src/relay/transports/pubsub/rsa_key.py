@@ -5,8 +5,6 @@ would not help, because `cryptography` holds the GIL meanwhile. This module inst
 and only then lets OpenSSL make one signature.
 """
 
-from __future__ import annotations
-
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPrivateNumbers

@@ -1,7 +1,5 @@
 """Read the reasons that RabbitMQ gives for closing or blocking a connection. aiormq often only logs them."""
 
-from __future__ import annotations
-
 import re
 
 _HEADER_BYTES = 7

@@ -7,8 +7,6 @@ During an "alarm" (low memory or disk), RabbitMQ stops reading from publishers, 
 Relay therefore keeps its connection. If it reconnected, the old connections would pile up on the server.
 """
 
-from __future__ import annotations
-
 import asyncio
 from math import inf
 from urllib.parse import quote

@@ -1,7 +1,5 @@
 """Parse and normalize a RabbitMQ endpoint's URL."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from urllib.parse import quote, unquote

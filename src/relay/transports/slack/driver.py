@@ -5,8 +5,6 @@ The webhook `https://hooks.slack.com/services/T123/B456/<token>` is the endpoint
 
 # ruff: noqa: ARG002 - all drivers share the same method signatures
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Mapping

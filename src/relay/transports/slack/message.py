@@ -4,8 +4,6 @@ To "disarm" a mention is to rewrite it so that it looks the same but notifies no
 script wrote it, by looking for its "stem" in the script: its start, such as `<!here`, `<@` or `@channel`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

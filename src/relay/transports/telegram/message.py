@@ -3,8 +3,6 @@
 To "disarm" a mention is to keep it from notifying anyone. An "entity" is Telegram's term for a formatted range of text.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -6,8 +6,6 @@ event detects both, so entries never expire. Unknown customers are not cached, s
 A `CustomerKey` is the tenant that owns the request's credential (`home`), and the customer's id or uid (`reference`).
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections import OrderedDict

@@ -4,8 +4,6 @@ A connection from loopback does not prove that. A tunnel or a proxy connects fro
 malicious website can make a local browser do so (CSRF and DNS rebinding). Only the headers reveal these requests.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import lru_cache

@@ -9,8 +9,6 @@ authenticates, the connection is anonymous. A `ConnectionMemoryAccount` then cou
 `relay.web.anonymous` may shed (close) it.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from dataclasses import dataclass

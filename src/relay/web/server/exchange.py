@@ -1,7 +1,5 @@
 """One HTTP request and its response, as an ASGI application sees them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

@@ -3,8 +3,6 @@
 A request's head is its request line and headers. An `Exchange` is one request with its response.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from urllib.parse import unquote
 

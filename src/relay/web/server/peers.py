@@ -3,8 +3,6 @@
 A peer is recognized as a trusted proxy only by its IP address, never by data that it sends.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from ipaddress import IPv6Address, ip_address

@@ -4,8 +4,6 @@ Client certificates are optional, because clients can authenticate in other ways
 is untrusted, outside its validity period, or not issued for client authentication.
 """
 
-from __future__ import annotations
-
 import ssl
 from contextvars import ContextVar
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Tests for the JSON and table output of `relay admin audit`."""
 
-from __future__ import annotations
-
 import re
 
 from tests.cli.commands.resources.receiver import receiver_url

@@ -1,7 +1,5 @@
 """Tests for `relay admin reencrypt` and `relay admin secret-key --add`, which work without a running Relay."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for the output and exit code of `relay admin verify`."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Tests for re-driving and discarding dead letters against a running Relay."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Tests for bulk dead-letter commands: batching, idempotency keys, dropped responses and termination."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

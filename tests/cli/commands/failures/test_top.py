@@ -1,7 +1,5 @@
 """Tests for `relay top` on a terminal, on a pipe, and with an unreachable process."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty

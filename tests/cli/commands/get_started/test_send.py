@@ -1,7 +1,5 @@
 """Tests for how `relay send` reads its payload."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

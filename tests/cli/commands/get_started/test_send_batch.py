@@ -1,7 +1,5 @@
 """Tests that `relay send --batch` sends every event unchanged and reports the result accurately."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

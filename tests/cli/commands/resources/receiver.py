@@ -1,7 +1,5 @@
 """Address the test receiver that a running Relay started."""
 
-from __future__ import annotations
-
 from tests.support.installation import Service
 
 

@@ -1,7 +1,5 @@
 """Tests for `relay keys`, `relay sources` and `relay admin tenants`. The first key is created without a gateway."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for the commands that call a running Relay."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

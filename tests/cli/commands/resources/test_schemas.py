@@ -1,7 +1,5 @@
 """Tests for `relay schemas` and for how `relay send` reports schema violations."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for `relay admin tenants`."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures for the browser tests: a browser, a running Relay with sample data, and a visitor."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncIterator, Iterator, Mapping

@@ -3,8 +3,6 @@
 A route that accepts a form fails the tests until it is in `FORMS` or `WITHOUT_FIELDS`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 A route with a path parameter fails the tests until it has an entry in `EXAMPLES`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 

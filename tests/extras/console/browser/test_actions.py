@@ -3,8 +3,6 @@
 Where possible, the effect is verified through the API instead of on the page.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Awaitable, Callable, Mapping

@@ -1,7 +1,5 @@
 """Try calls from the API reference in a browser."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

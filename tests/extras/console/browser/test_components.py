@@ -1,7 +1,5 @@
 """Test the pickers, times, copy buttons and the phone menu in a browser."""
 
-from __future__ import annotations
-
 from urllib.parse import parse_qs, urlsplit
 
 import pytest

@@ -1,7 +1,5 @@
 """Test a bulk re-drive in a browser."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.async_api import Page, expect
 

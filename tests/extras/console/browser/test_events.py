@@ -1,7 +1,5 @@
 """Test the Events page in a browser, against a gateway with two workers."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import pytest

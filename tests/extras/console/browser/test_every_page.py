@@ -1,7 +1,5 @@
 """Test the accessibility, layout and security headers of every console page."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.async_api import Page, ViewportSize
 

@@ -1,7 +1,5 @@
 """Test sign-in, sessions, CSRF protection and keyboard navigation in a browser."""
 
-from __future__ import annotations
-
 import re
 
 import httpx

@@ -1,7 +1,5 @@
 """Test the overview's live updates and links in a browser."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Test that the browser checks detect each kind of page error, so that a clean result can be trusted."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.async_api import Browser
 

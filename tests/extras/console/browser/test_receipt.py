@@ -1,7 +1,5 @@
 """Test the receipt page in a browser. It updates live and keeps expanded sections open."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import urljoin
 

@@ -1,7 +1,5 @@
 """Test that a new user can get from the overview to the cause of a failed delivery, and re-drive it."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.async_api import expect
 

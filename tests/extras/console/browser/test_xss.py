@@ -4,8 +4,6 @@ The tests use a tenant and a receiver whose every text is hostile. They also ass
 they cannot pass vacuously.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """Read and submit the console's endpoint forms."""
 
-from __future__ import annotations
-
 import re
 from html import unescape
 from typing import Any

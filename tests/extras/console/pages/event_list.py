@@ -1,7 +1,5 @@
 """Read the rows and links of the console's events page."""
 
-from __future__ import annotations
-
 import re
 from html import unescape
 

@@ -1,7 +1,5 @@
 """Test bulk re-drives and discards. The tests take the dispatcher's steps themselves."""
 
-from __future__ import annotations
-
 import os
 import re
 from html import unescape

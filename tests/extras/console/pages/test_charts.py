@@ -1,7 +1,5 @@
 """Test the charts and the health of customers, from recorded attempts to the page."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from html import unescape

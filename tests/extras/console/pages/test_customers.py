@@ -1,7 +1,5 @@
 """Test the console as an organization uses it."""
 
-from __future__ import annotations
-
 from urllib.parse import parse_qs, urlsplit
 
 import pytest

@@ -1,7 +1,5 @@
 """Test the dead letters page: grouping, filters, pagination and escaping."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from html import unescape

@@ -1,7 +1,5 @@
 """Test the endpoint actions: edit, pause, resume, rotate, test and remove."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from html import unescape

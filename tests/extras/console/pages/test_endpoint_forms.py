@@ -1,7 +1,5 @@
 """Test the forms that create and edit an endpoint."""
 
-from __future__ import annotations
-
 import re
 from html import unescape
 

@@ -1,7 +1,5 @@
 """Test the receiver code snippets. They contain the secret only when it has just been generated."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

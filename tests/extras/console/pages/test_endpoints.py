@@ -1,7 +1,5 @@
 """Test the endpoint list and detail pages: state, health and redaction."""
 
-from __future__ import annotations
-
 import re
 from html import unescape
 from typing import Any

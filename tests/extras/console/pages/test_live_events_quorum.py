@@ -1,7 +1,5 @@
 """Test the live event list on a three-server cluster whose standbys freeze and recover."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Test the overview's alerts, signal cards and bar geometry."""
 
-from __future__ import annotations
-
 import re
 from copy import deepcopy
 from datetime import UTC, datetime, timedelta

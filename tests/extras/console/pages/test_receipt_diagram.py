@@ -1,7 +1,5 @@
 """Test the geometry of the receipt diagram for arbitrary event histories."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import timedelta
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Test the settings pages: keys, sources, schemas, tenants, the audit log and durability."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """A running Relay, its organizations, and both generations of Svix's Python SDK."""
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import sys

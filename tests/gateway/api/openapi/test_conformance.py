@@ -1,7 +1,5 @@
 """Fuzz every operation with schemathesis: responses must match the OpenAPI document and never be a 5xx."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

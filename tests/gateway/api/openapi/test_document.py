@@ -1,7 +1,5 @@
 """Tests that the OpenAPI document and the docs page match the API."""
 
-from __future__ import annotations
-
 import html
 import json
 import re

@@ -1,7 +1,5 @@
 """Tests for group commit, on a real database."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from dataclasses import replace

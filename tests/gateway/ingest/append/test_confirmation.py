@@ -1,7 +1,5 @@
 """Tests for quorum confirmation on a three-server cluster whose standbys freeze on demand."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Tests for appends that the database rejects, because of an event's data or a lock conflict."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import AsyncIterator

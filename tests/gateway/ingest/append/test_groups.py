@@ -1,7 +1,5 @@
 """Tests for grouping events into one append and assigning each request its result."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tests for the delay between appends."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.gateway.ingest.append.writers import BUSY_REQUESTS, MAX_DELAY_SECONDS, AppendPacer

@@ -1,7 +1,5 @@
 """Tests for the throttling of dispatcher wake-ups, on a fake clock."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field, replace
 from typing import cast

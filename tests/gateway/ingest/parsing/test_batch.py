@@ -1,7 +1,5 @@
 """Tests for parsing a batch and extracting the exact bytes of each payload."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import sys

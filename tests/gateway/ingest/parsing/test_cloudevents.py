@@ -1,7 +1,5 @@
 """Tests for parsing a CloudEvent from a request."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

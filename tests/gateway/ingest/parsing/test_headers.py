@@ -1,7 +1,5 @@
 """Tests for parsing an event's headers."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Tests for reading an event's type from its payload."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 

@@ -1,7 +1,5 @@
 """Tests that apply to every ingest format: a single event, a batch, and both CloudEvents modes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Awaitable, Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for `POST /v1/events/batch`, on a real database."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

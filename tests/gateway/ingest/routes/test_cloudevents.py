@@ -1,7 +1,5 @@
 """Tests for CloudEvents at `POST /v1/events`, on a real database."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for `Relay-Content-Digest` on every ingest path."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
 from base64 import b64encode

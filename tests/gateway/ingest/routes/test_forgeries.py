@@ -1,7 +1,5 @@
 """Tests that forged, replayed, expired, truncated and cross-tenant requests are rejected."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

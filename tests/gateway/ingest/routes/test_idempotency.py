@@ -1,7 +1,5 @@
 """Tests for idempotency keys, on a real database."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 

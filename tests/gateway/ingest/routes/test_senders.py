@@ -1,7 +1,5 @@
 """Tests for ingest authentication: bearer tokens, signatures, scopes, tenants and revocation."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

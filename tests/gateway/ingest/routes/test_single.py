@@ -1,7 +1,5 @@
 """Tests for `POST /v1/events`, on a real database."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from datetime import UTC, datetime, timedelta

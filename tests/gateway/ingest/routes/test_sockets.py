@@ -1,7 +1,5 @@
 """Ingest tests that need a real socket and the production HTTP server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Tests for the spans of ingest requests and the trace context that events forward."""
 
-from __future__ import annotations
-
 import pytest
 
 from relay.domain.delivery.trace_context import RequestTrace, parse_traceparent

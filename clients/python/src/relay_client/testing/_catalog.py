@@ -1,7 +1,5 @@
 """Check recorded events against an OpenAPI document, without a network."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Recorded events, which look the same whether they were sent or enqueued."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Coroutine
 from dataclasses import KW_ONLY, dataclass, fields

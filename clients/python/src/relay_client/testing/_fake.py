@@ -1,7 +1,5 @@
 """The real clients, connected to a gateway in memory."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import httpx

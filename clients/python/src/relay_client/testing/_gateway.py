@@ -1,7 +1,5 @@
 """A gateway in memory. It checks formats and idempotency keys, but knows no schemas or settings."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

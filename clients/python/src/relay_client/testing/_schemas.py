@@ -1,7 +1,5 @@
 """Read a webhook's JSON Schema from an OpenAPI document, by the same rules as `relay apply`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import unquote

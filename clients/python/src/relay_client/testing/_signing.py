@@ -1,7 +1,5 @@
 """Sign a request as Relay signs a delivery."""
 
-from __future__ import annotations
-
 import time
 from datetime import UTC, datetime
 from typing import get_args

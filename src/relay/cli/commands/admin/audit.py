@@ -1,7 +1,5 @@
 """`relay admin audit`: list audit log entries."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """`relay admin aws-identity`: show the trust policy for a tenant's IAM role."""
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """`relay admin backup`: write the database to a file or to stdout."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`relay admin config`: show the effective settings, with secrets masked."""
 
-from __future__ import annotations
-
 import click
 from rich.text import Text
 

@@ -1,7 +1,5 @@
 """`relay admin`: the group of rare commands."""
 
-from __future__ import annotations
-
 import click
 from click.shell_completion import BashComplete, FishComplete, ShellComplete, ZshComplete
 

@@ -3,8 +3,6 @@
 A "leftover" is an item that an earlier run imported and that has since been deleted in Svix.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

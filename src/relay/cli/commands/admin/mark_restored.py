@@ -1,7 +1,5 @@
 """`relay admin mark-restored`: prepare a database that another tool restored."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

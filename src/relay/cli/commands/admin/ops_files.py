@@ -1,7 +1,5 @@
 """`relay admin ops-files`: write the monitoring, deployment and shard files to a directory."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

@@ -1,7 +1,5 @@
 """`relay admin outbox`: run the Python client's `relay-outbox` command without installing the client."""
 
-from __future__ import annotations
-
 import click
 
 from relay.cli.bundled_client import use_bundled_client

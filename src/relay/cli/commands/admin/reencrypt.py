@@ -7,8 +7,6 @@ the unreadable secrets that have no user. `lost` counts the missing keys that st
 those that no longer do.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import closing
 from typing import Any

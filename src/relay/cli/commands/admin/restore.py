@@ -1,7 +1,5 @@
 """`relay admin restore`: fill an empty database from a backup."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import click

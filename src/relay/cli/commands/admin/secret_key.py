@@ -3,8 +3,6 @@
 Unlike other commands, it prints plain text when piped, because the output is meant for a key file.
 """
 
-from __future__ import annotations
-
 import click
 
 from relay.app.installation import KEY_FILE, add_key

@@ -3,8 +3,6 @@
 The receiver runs in a pool of one worker process, so it stops and restarts like the other services.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 import click

@@ -1,7 +1,5 @@
 """`relay admin verify`: check the journal's integrity. Exits with 0 only if every check ran and passed."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`relay mcp`: serve read-only tools to an AI assistant."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

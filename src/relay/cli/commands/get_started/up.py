@@ -1,7 +1,5 @@
 """`relay up`: run all of Relay on this machine."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from pathlib import Path

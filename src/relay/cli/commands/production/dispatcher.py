@@ -1,7 +1,5 @@
 """`relay dispatcher`: run a dispatcher in the foreground."""
 
-from __future__ import annotations
-
 import click
 
 from relay.cli.foreground import serve

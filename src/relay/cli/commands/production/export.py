@@ -1,7 +1,5 @@
 """`relay export`: print a tenant's configuration."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import click

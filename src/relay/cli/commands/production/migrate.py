@@ -1,7 +1,5 @@
 """`relay migrate`: run database migrations. Concurrent runs wait for each other."""
 
-from __future__ import annotations
-
 import asyncio
 
 import click

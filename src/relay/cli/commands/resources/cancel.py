@@ -1,7 +1,5 @@
 """`relay events cancel` and `uncancel`: take back events that should not have been published, or undo that."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import quote

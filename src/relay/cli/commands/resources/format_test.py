@@ -4,8 +4,6 @@ The format describes a custom HMAC signature for an endpoint. The comparison sho
 existing sender does.
 """
 
-from __future__ import annotations
-
 import click
 import msgspec
 

@@ -3,8 +3,6 @@
 The gateway validates schemas. This command converts them to UTF-8 and changes nothing else.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 from urllib.parse import quote

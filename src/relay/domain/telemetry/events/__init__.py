@@ -7,8 +7,6 @@ Log names and field names are public. The first sentence of each docstring appea
 come only from enums and endpoint names, and no event contains a credential.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from relay.domain.delivery.attempt import AttemptTelemetry

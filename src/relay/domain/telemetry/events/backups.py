@@ -1,7 +1,5 @@
 """Telemetry events about backups."""
 
-from __future__ import annotations
-
 from relay.domain.telemetry.declaration import DEBUG, TelemetryEvent, telemetry_event
 
 

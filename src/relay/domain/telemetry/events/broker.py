@@ -1,7 +1,5 @@
 """Telemetry events about the Redis broker."""
 
-from __future__ import annotations
-
 from relay.domain.telemetry.declaration import INFO, WARNING, TelemetryEvent, telemetry_event
 
 

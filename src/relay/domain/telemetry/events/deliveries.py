@@ -1,7 +1,5 @@
 """Telemetry events from claiming, sending and recording deliveries."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Telemetry events about the embedded database's volume."""
 
-from __future__ import annotations
-
 from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
 
 

@@ -1,7 +1,5 @@
 """Telemetry events about endpoints' health and the emails that report it."""
 
-from __future__ import annotations
-
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.telemetry.declaration import INFO, WARNING, EndpointEvent, TelemetryEvent, telemetry_event
 

@@ -1,7 +1,5 @@
 """Telemetry events from accepting and storing events."""
 
-from __future__ import annotations
-
 from relay.domain.delivery.trace_context import RequestTrace
 from relay.domain.events.ingest_failure import IngestFailureReason, RejectReason
 from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event

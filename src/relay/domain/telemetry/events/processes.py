@@ -1,7 +1,5 @@
 """Telemetry events about processes and their background loops."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event

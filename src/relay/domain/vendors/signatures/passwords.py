@@ -6,8 +6,6 @@ authentication for a request to a handler.
 
 # ruff: noqa: ARG002 - all schemes share the same method signatures
 
-from __future__ import annotations
-
 import hmac
 from base64 import b64encode
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Twilio signs the URL as it was configured, and can then escape or reorder its qu
 whether they sign the port. All spellings have the same parameters and values as the request.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import chain, permutations, product

@@ -6,8 +6,6 @@ a handler.
 
 # ruff: noqa: ARG002 - all schemes share the same method signatures
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

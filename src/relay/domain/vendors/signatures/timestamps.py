@@ -1,7 +1,5 @@
 """Read and write the times that vendors sign: Unix seconds, Unix milliseconds, or ISO 8601 with an offset."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 

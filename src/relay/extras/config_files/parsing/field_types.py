@@ -1,7 +1,5 @@
 """Find the JSON types that a field of a configuration accepts, from the API's request models."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from typing import Any

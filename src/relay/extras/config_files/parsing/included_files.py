@@ -1,7 +1,5 @@
 """Read the scripts and schemas that a configuration names as `{file: PATH}`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

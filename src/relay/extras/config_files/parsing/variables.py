@@ -7,8 +7,6 @@ A `Path` is the sequence of keys that leads to a value: the section, the entry's
 `("endpoints", "ledger", "url")`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Mapping

@@ -3,8 +3,6 @@
 Unlike an import, this copies and stores nothing, so it keeps a webhook whatever its key, size or media type.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ An unquoted value is a number only if JSON would write it that way, and it keeps
 text, and so is every key. Errors never quote a value, because it may be a secret.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

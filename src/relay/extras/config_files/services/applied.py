@@ -1,7 +1,5 @@
 """Remember the fields of each entry that the user wrote, so that a later apply resets those that leave the file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 

@@ -4,8 +4,6 @@ The preview tries routing, transformations and schemas. The result also lists th
 "no events are affected" is not mistaken for "nothing changes".
 """
 
-from __future__ import annotations
-
 import logging
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ To use less CPU on the machine under test, it omits SSRF checks, response size l
 reports one result (a response or an error) per request, and does not pipeline requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

@@ -7,8 +7,6 @@ Run it as `python -m relay.extras.loadtest.generator.open_loop --url … --rate 
 each delivery's scheduled time to a file, and prints a final JSON line with the results.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -3,8 +3,6 @@
 The same rate, count, distribution and seed always produce the same schedule.
 """
 
-from __future__ import annotations
-
 import random
 from array import array
 from bisect import bisect_right

@@ -4,8 +4,6 @@ The cost of a load is the difference between two samples. The first is taken jus
 taken once the load has ended and the backlog is empty.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

@@ -3,8 +3,6 @@
 On Linux, a tree's time includes children that have exited, as long as its root is still running.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass

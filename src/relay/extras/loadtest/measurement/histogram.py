@@ -4,8 +4,6 @@ Percentiles are rounded up by at most 0.1%. Histograms are serialized in HdrHist
 tools can plot or merge them. docs/internals/processes.md explains why Relay does not use the HdrHistogram library.
 """
 
-from __future__ import annotations
-
 import base64
 import math
 import struct

@@ -1,7 +1,5 @@
 """Describe the machine that a load test ran on, without hostnames or paths."""
 
-from __future__ import annotations
-
 import os
 import platform
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ On Linux this uses proportional set size (PSS), because forked workers share muc
 exited counts as zero.
 """
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass

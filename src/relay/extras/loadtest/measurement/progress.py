@@ -4,8 +4,6 @@ A sample is taken each time the load generator prints a progress line. The backl
 the load, so sampling adds just four database queries.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Mapping

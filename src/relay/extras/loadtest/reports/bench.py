@@ -6,8 +6,6 @@ The drain is the delivery of a prepared backlog. Its two baselines (floors) are 
 alone. The sink is the server that stands in for all endpoints.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass

@@ -1,7 +1,5 @@
 """Format the latency tables and response counts that all reports share."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 _TITLE_WIDTH = 34

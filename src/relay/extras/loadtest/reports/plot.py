@@ -4,8 +4,6 @@ Colors follow the reader's light or dark theme, and each chart has its own backg
 page. The output is deterministic.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 A result file has everything needed to repeat the run and to merge or plot its latencies.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict
 from typing import Any

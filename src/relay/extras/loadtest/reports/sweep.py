@@ -6,8 +6,6 @@ A sweep varies one setting, called a knob, at a time. Each step either drains a 
 baseline is the default configuration.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

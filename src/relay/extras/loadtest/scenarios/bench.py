@@ -7,8 +7,6 @@ A baseline is also called a floor. The sink is the server that stands in for all
 CPU microseconds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

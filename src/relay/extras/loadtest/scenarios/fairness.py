@@ -4,8 +4,6 @@ One run measures the latency both with and without failing endpoints. Timings va
 ratios. No test depends on the result.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -5,8 +5,6 @@ In the second, each event goes to all endpoints. Worker processes mark the deliv
 so only the queue is measured.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

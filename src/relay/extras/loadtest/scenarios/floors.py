@@ -7,8 +7,6 @@ Run it as `python -m relay.extras.loadtest.scenarios.floors client|queue …`. I
 (requests or deliveries), `seconds`, `cpu_seconds` and `closed` (receipts).
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

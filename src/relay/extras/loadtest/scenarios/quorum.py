@@ -4,8 +4,6 @@ The same run measures two references: Relay waiting for only one server, and rep
 vary between machines, so compare the ratios. No test depends on the result.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -7,8 +7,6 @@ Run it as `python -m relay.extras.loadtest.scenarios.quorum_floor --rate …`. I
 line.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -4,8 +4,6 @@ All latencies use one machine's monotonic clock and start at the request's sched
 stands in for all endpoints. A dead endpoint is one that refuses connections.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

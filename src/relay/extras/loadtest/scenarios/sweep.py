@@ -4,8 +4,6 @@ Each measurement uses a fresh database. The baseline configuration is measured f
 noise. Results are saved after every step, so a later failure does not lose them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator

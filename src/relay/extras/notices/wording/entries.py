@@ -1,7 +1,5 @@
 """The parts of a notice's entry that endpoints and sources share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Format the names, commands and links in a notice for the recipient who reads it."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Find an endpoint's likely mistakes before a customer saves it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Request and response models for portal sessions."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import AfterValidator, Field

@@ -1,7 +1,5 @@
 """Tell the portal when a customer's failures are probably not the customer's fault."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from relay.services.context import Context, query

@@ -1,7 +1,5 @@
 """Choose what a customer reads about a delivery or an endpoint, from the causes that the core services have found."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 from relay.domain import ids

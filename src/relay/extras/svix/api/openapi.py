@@ -1,7 +1,5 @@
 """Build and serve the OpenAPI document of the Svix-compatible API."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

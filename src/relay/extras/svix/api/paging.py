@@ -1,7 +1,5 @@
 """Svix's list envelope. An iterator is the id of a row, and a leading `-` pages backward from that row."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Annotated, Any, Literal

@@ -1,7 +1,5 @@
 """Report what a request lost. Svix's bodies have no place for that, so each warning is a header."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

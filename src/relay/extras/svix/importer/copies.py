@@ -11,8 +11,6 @@ The import reads records and changes copies through API paths that start with `/
 parameter `own`, Relay counts it as the import's write, not as an edit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from urllib.parse import quote

@@ -1,7 +1,5 @@
 """The results of an import."""
 
-from __future__ import annotations
-
 import re
 import threading
 from dataclasses import asdict, dataclass, field

@@ -8,8 +8,6 @@ applications. If Svix still lists one application with an earlier label, all app
 organization.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Collection, Mapping

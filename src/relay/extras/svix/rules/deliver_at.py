@@ -3,8 +3,6 @@
 A value asks for no wait if it is empty, or if every possible interpretation of it is in the past.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import datetime, timedelta, timezone

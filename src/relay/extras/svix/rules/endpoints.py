@@ -1,7 +1,5 @@
 """Svix's rules for endpoints, in terms of Relay's options."""
 
-from __future__ import annotations
-
 import hashlib
 import math
 from collections.abc import Mapping

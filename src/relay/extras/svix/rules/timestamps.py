@@ -1,7 +1,5 @@
 """Read the timestamps that Svix accepts, which are more varied than RFC 3339 and than Python's `datetime`."""
 
-from __future__ import annotations
-
 import re
 
 # For example, `2026-01-05T09:30:00Z` or `2026-1-5 9:30:00.25 +0100`.

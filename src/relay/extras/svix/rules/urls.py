@@ -4,8 +4,6 @@ The result is the URL that Svix would request, and the egress policy still check
 the header `URL_AUTHORIZATION`. As in Svix, they change with the URL, and a custom `Authorization` header wins.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode, b64encode
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ An application is named by its Svix-format id, its uid or its tenant id. A Svix-
 and is stored, or is an encoding of the tenant id.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

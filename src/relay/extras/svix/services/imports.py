@@ -3,8 +3,6 @@
 An import record is the saved state of `relay admin import svix` for one copied event type, application or endpoint.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any

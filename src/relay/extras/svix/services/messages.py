@@ -1,7 +1,5 @@
 """Read messages (Svix's name for events) and their attempts, and erase an attempt's response."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Read the replays of an organization's customers, which Svix calls background tasks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

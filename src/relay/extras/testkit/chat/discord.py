@@ -5,8 +5,6 @@ Discord, the fake reports a discarded message as an error only if the request se
 without a version as version 6.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 The state is limited in size and never includes tokens. Each platform's module implements its wire format.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections import deque

@@ -1,7 +1,5 @@
 """Route requests to the fake chat services and to their control routes. Tokens in recorded paths are masked."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Callable, Iterable, Mapping

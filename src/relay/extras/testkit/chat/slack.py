@@ -4,8 +4,6 @@ Any well-formed token is accepted. Responses are plain text. Slack documents no 
 and `no_text`, so the fake uses the ones that its users report.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -7,8 +7,6 @@ An error's HTTP status matches the `error_code` in its body. The exception is th
 status 200.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Map milliseconds since the request to positions on a linear or logarithmic time axis."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from math import floor, log1p, log10

@@ -1,7 +1,5 @@
 """The scripts that the transformation editor offers as templates."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from importlib.resources import files
 

@@ -4,8 +4,6 @@ An everyday operation shows a common request and the main fields of its response
 Any other operation shows the request from the OpenAPI document.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Mapping

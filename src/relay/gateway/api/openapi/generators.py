@@ -9,8 +9,6 @@ keeps its value. Two rules therefore apply to every schema that a request body o
 A map also repeats its value schema in `additionalProperties`, because most generators ignore `patternProperties`.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from copy import deepcopy

@@ -3,8 +3,6 @@
 To build the document, a gateway would have to build every route and model, and it would never get that memory back.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ The page loads only Relay's own files, so it works offline and under a strict co
 document is escaped. `static/reference.js` adds the forms that send requests.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

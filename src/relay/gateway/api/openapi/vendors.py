@@ -1,7 +1,5 @@
 """The OpenAPI description of the ingest URLs of vendor sources, which bypass FastAPI."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from relay.domain.auth.vendor_sources import INGEST_PATH

@@ -1,7 +1,5 @@
 """The route for setting up an IAM role."""
 
-from __future__ import annotations
-
 from relay.gateway.api.routing import ApiClient, Router
 from relay.services.endpoints.credentials import aws
 from relay.services.endpoints.credentials.aws import AwsIdentity

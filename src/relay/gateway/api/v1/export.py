@@ -1,7 +1,5 @@
 """The route that exports attempts."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import Query, Response

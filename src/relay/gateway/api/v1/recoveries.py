@@ -1,7 +1,5 @@
 """Routes for recoveries."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import Query, Response

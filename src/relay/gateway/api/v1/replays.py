@@ -1,7 +1,5 @@
 """Routes for replays."""
 
-from __future__ import annotations
-
 from fastapi import Response
 
 from relay.gateway.api.idempotent_route import IdempotentRoute

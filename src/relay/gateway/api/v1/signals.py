@@ -1,7 +1,5 @@
 """The routes for a tenant's health signals and its counts of deliveries."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from fastapi import Query

@@ -1,7 +1,5 @@
 """The route that sends a test event through a vendor source."""
 
-from __future__ import annotations
-
 from relay.gateway.api.idempotent_route import IdempotentRoute
 from relay.gateway.api.routing import BODY_ERRORS, ApiClient, Router, SourceId
 from relay.services.sources import source_tests

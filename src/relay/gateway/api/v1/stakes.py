@@ -1,7 +1,5 @@
 """The route that says what another request would lose."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from relay.gateway.api.owners import call_in_owner

@@ -1,7 +1,5 @@
 """The server's version, which a command reads before it changes anything."""
 
-from __future__ import annotations
-
 from pydantic import BaseModel, Field
 
 from relay import __version__

@@ -4,8 +4,6 @@ When the queue is full, a tenant that has only a small share of it may still add
 limits. `fair_share.fits` has the exact rule.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 

@@ -13,8 +13,6 @@ A `QuorumBarrier` does the waiting. Each event's `AppendResult` says what there 
 With a quorum of 1, this module waits only if the server has synchronous standbys, and it cancels nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The errors that a sender receives when its event cannot be appended."""
 
-from __future__ import annotations
-
 from relay.store.db.errors import StoreUnavailable
 from relay.web.errors import ErrorCode, Problem
 from relay.web.outages import outage_problem

@@ -7,8 +7,6 @@ An `AppendGroup` is the content of one append. Its `members` are the events to w
 submissions with the same idempotency key. The group's `submissions` include the followers.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Sequence
 

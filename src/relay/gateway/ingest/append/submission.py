@@ -4,8 +4,6 @@ Code that takes a submission from the queue must set its outcome or put it back.
 client disconnects.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Keep one tenant's flood of events from crowding out the others in the append queue."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable

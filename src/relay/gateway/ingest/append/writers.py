@@ -1,7 +1,5 @@
 """The state of a task that appends events, and the pacing of its appends."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 

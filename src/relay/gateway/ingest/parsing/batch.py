@@ -11,8 +11,6 @@ Parsing has two fallbacks:
   each element in the original body, and its payload is taken from there.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime

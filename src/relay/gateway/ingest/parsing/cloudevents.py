@@ -5,8 +5,6 @@ structured mode, the whole body is the payload and the only source of attributes
 rewritten.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from enum import Enum, auto

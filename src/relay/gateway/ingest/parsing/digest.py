@@ -4,8 +4,6 @@ A body that does not match can contain another request's credentials, for exampl
 Check it before anything parses it, and never quote the body or the header in an error.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from binascii import a2b_base64

@@ -1,7 +1,5 @@
 """Build an event's envelope: its ids, digest, timestamps and idempotency fingerprint."""
 
-from __future__ import annotations
-
 import hashlib
 from datetime import datetime
 

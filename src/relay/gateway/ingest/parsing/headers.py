@@ -4,8 +4,6 @@ A repeated header is combined into a list (RFC 9110, section 5.3) or rejected. R
 conflicting values.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime

@@ -4,8 +4,6 @@ Only the type is decoded, so large numbers, duplicate keys, escaped NULs and lon
 payload must be RFC 8259 JSON in UTF-8 without a byte order mark.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from relay.domain.events.unicode import allow_lone_surrogates

@@ -1,7 +1,5 @@
 """Check the query string of a request that publishes events."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from urllib.parse import parse_qsl
 

@@ -3,8 +3,6 @@
 Unless the client disconnects, each request gets exactly one response and its duration is recorded.
 """
 
-from __future__ import annotations
-
 import logging
 from abc import ABC, abstractmethod
 from dataclasses import dataclass

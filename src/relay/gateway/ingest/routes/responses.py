@@ -4,8 +4,6 @@ The body contains the event's journal position, which is unknown until the event
 prefix and a suffix. Both are stored with the idempotency key, so that a duplicate request gets exactly the same bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from uuid import UUID

@@ -4,8 +4,6 @@ Each event is stored with the trace context of the span that published it, so th
 that span. With tracing disabled, events keep the client's trace context.
 """
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.domain.delivery.trace_context import (

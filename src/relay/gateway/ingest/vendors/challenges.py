@@ -5,8 +5,6 @@ request without a password still gets its 401 at once, but Relay remembers (hold
 it as rejected, unless its source has accepted the same body by then, on any gateway.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections.abc import Awaitable, Callable

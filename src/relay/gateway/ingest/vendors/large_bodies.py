@@ -11,8 +11,6 @@ size and yields no event, its source must "rest": its next expansion is delayed.
 monopolize the CPU.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 import tempfile

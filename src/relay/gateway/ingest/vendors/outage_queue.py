@@ -6,8 +6,6 @@ oldest is retried. After it succeeds, the others follow in their order of arriva
 Waiting requests share a memory limit. Beyond it, the heaviest owner loses its newest request.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """The responses to requests at an ingest URL. None of them quotes the URL, because it contains a secret token."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from relay.domain.auth.vendor_sources import LastRejection, VendorSource

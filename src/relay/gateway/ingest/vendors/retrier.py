@@ -7,8 +7,6 @@ its own headers.
 The result for an event is a `Retried` value, or the cause for which it is still rejected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from functools import partial

@@ -7,8 +7,6 @@ credential objects that transports add to an endpoint, such as `aws`.
 session, or if its organization has set `restrict_customer_keys`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from pydantic import SecretStr

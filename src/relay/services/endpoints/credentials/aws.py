@@ -4,8 +4,6 @@ Relay assumes every tenant's role with the same identity. A role must therefore 
 another tenant could use it. A customer that sets the credentials itself has a separate ID (`by_customer`).
 """
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 from typing import Any
 

@@ -4,8 +4,6 @@ A normalizer returns only the blocks of its own kind, in their standard form. A 
 therefore never stored or shown with the certificates. Error messages never quote the input.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 The check is here because a transport's own validation does no I/O.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 
 from relay.domain.endpoints.config import EndpointConfig

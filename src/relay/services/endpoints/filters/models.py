@@ -1,7 +1,5 @@
 """Request and response models for payload filters."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field, ValidationError

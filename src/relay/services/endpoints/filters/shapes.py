@@ -1,7 +1,5 @@
 """Reject a new or changed filter whose shape can never match."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -7,8 +7,6 @@ them. The `rotation` module has the rules that also apply when another kind of c
 An endpoint's profile is its `signature` option. A supplied key can switch it between the standard and Ed25519 profiles.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Request and response models for rotating an endpoint's secret."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field, SecretStr, field_validator

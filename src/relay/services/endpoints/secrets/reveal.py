@@ -1,7 +1,5 @@
 """Reveal an endpoint's signing secret. Outside organizations, a secret is shown only when it is created or rotated."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from pydantic import Field

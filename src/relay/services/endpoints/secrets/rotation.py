@@ -5,8 +5,6 @@ signature scheme that `signature` selects, and `hmac` is a custom format. A `Des
 its decrypted secrets.
 """
 
-from __future__ import annotations
-
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints import signing
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile

@@ -4,8 +4,6 @@ A new source's first handler gets them unasked. Any other endpoint is only offer
 processed already.
 """
 
-from __future__ import annotations
-
 from datetime import timedelta
 from uuid import UUID
 

@@ -8,8 +8,6 @@ incomplete, so the method `unchecked` warns about the given sources for which it
 The steps of `relay apply` (`is_apply_step`) are not checked here, because an apply checks its whole plan at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace

@@ -4,8 +4,6 @@ A change that adds such a setting turns `sign_as_vendor` off, unless the request
 Either way, the response has a warning. `relay.domain.endpoints.vendor_conflicts` has the rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from relay.domain.auth.vendor_sources import stored_options

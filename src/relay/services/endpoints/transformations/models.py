@@ -1,7 +1,5 @@
 """Request and response models for transformations."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field, StrictBool, field_validator, model_validator

@@ -8,8 +8,6 @@ organization's. A script belongs to the tenant that last changed its code or var
 Messages to a customer call its organization "your provider".
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Validate and try an organization's `chat_transformation`, the script that its customers' chats share."""
 
-from __future__ import annotations
-
 from relay.domain.auth.tenants import AllTenants, TenantConfig
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.endpoints.config import EndpointConfig

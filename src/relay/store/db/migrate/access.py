@@ -8,8 +8,6 @@ A web role is one that an HTTP API such as PostgREST gives to its visitors, for 
   has grants on only the tables needs PUBLIC's right to call them. When they are closed, that role gets its own grant.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from functools import cache

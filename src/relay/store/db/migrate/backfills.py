@@ -5,8 +5,6 @@ and a null cursor when nothing is left. Each batch commits together with its cur
 without repeating or skipping a row.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from relay.store.db.calls import Connection

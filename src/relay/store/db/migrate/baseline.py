@@ -5,8 +5,6 @@ and `create table` statements run first, then the functions are installed, and t
 A test checks that the result equals that of the migrations.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import cache

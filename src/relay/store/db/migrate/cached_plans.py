@@ -5,8 +5,6 @@ their table gets another one. If a function that `f` inlines then reads that col
 an array. That can crash the server, as in PostgreSQL 18.6.
 """
 
-from __future__ import annotations
-
 from relay.store.db.calls import Connection
 
 # PostgreSQL discards every cached statement when any operator changes, and that locks no table.

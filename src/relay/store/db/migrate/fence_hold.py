@@ -14,8 +14,6 @@ takes these steps, where `PREVIOUS_SCHEMA` is the number of the previous release
 3. The last migration installs this version's functions, and leaves no hold.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 

@@ -1,7 +1,5 @@
 """Read the files in `migrations/`, and find those that a database lacks."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Mapping, Sequence

@@ -3,8 +3,6 @@
 Such a statement cannot run in a transaction, so every step here is safe to repeat after an interruption.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from functools import partial

@@ -7,8 +7,6 @@ all of its own migrations are applied, and the fence does not exceed its schema 
 Released processes rely on `schema_migrations` and `upgrade_fence` for this, so their columns must stay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime

@@ -4,8 +4,6 @@ An object counts as Relay's if Relay's SQL creates an object of that name. Relay
 schema where all of those names are free.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from functools import cache

@@ -6,8 +6,6 @@ it reads only PostgreSQL's own views. An older process that connects later is st
 Each process announces its version: one session with a known name holds an advisory lock on its schema number.
 """
 
-from __future__ import annotations
-
 from relay.store.db.calls import Connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, PREVIOUS_RELEASE, PREVIOUS_SCHEMA, SCHEMA_LOCK

@@ -4,8 +4,6 @@ A session that waits for a table lock blocks every later query on that table. A 
 Then it rolls back, lets the other sessions continue, and tries again.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Sign calls to one AWS service and send them."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple, Protocol
 from urllib.parse import urlsplit

@@ -6,8 +6,6 @@ egress policy. No tenant's input reaches them.
 
 # ruff: noqa: PLC0415 - botocore is optional and large
 
-from __future__ import annotations
-
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache

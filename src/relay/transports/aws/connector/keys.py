@@ -4,8 +4,6 @@ The endpoint has a stored key, uses Relay's own AWS identity, or names an IAM ro
 keys fails, Relay never falls back to another one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
 from math import inf

@@ -1,7 +1,5 @@
 """Send a message to each AWS service, and require its confirmation."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from math import inf

@@ -1,7 +1,5 @@
 """Let concurrent attempts share a request that each of them needs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

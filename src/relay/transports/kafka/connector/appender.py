@@ -7,8 +7,6 @@ A broker enforces a quota by confirming a request and then ignoring the connecti
 waits for that time, and sends one request at a time until a minute has passed without throttling.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Log in to a broker with SASL OAUTHBEARER (RFC 7628). The token is from an OAuth2 server, or signed for Amazon MSK."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

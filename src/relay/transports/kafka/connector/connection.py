@@ -3,8 +3,6 @@
 Each frame starts with its length in four bytes. A response then has its request's correlation ID, also in four bytes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections import deque

@@ -1,7 +1,5 @@
 """Translate Kafka's error codes and invalid responses into attempt results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

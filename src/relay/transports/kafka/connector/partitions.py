@@ -1,7 +1,5 @@
 """Find the partition for a message, and the broker that leads it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 

@@ -11,8 +11,6 @@ The handling of a message for a failing partition depends on the length of the o
 3. Attempts fail only when the outage has lasted longer than the election of a new leader should.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import deque

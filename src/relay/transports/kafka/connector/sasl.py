@@ -1,7 +1,5 @@
 """Log in to a broker with SASL PLAIN or SCRAM."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Convert an endpoint's filter, channels, success statuses, metadata, TLS and OAuth2 to and from form values."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 The change comes from the endpoint's form, its filter's form or its script editor.
 """
 
-from __future__ import annotations
-
 from starlette.responses import Response
 from starlette.routing import Route
 

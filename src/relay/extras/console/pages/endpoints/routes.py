@@ -1,7 +1,5 @@
 """The endpoint list and detail pages. Their cost does not depend on the size of an endpoint's backlog."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from starlette.responses import Response

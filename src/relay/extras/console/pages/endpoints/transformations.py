@@ -1,7 +1,5 @@
 """The transformation editor in the console."""
 
-from __future__ import annotations
-
 from starlette.responses import Response
 from starlette.routing import Route
 

@@ -1,7 +1,5 @@
 """List the endpoints whose due deliveries are blocked, by reason. No other page has exactly these."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from relay.domain.plurals import inflect

@@ -4,8 +4,6 @@ A page that has the panel passes the result of `load_panel` as `panel` and inclu
 `GET /console/receipts/{id}/panel?back=URL` returns the same markup.
 """
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from relay.extras.console.pages.receipts.loader import Selection, load_snapshot

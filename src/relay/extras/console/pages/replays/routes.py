@@ -3,8 +3,6 @@
 A replay resends a set of past events to one endpoint. A dry run only counts them.
 """
 
-from __future__ import annotations
-
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 

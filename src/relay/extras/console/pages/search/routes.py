@@ -1,7 +1,5 @@
 """Search for any id, uid or name, in all customers. A single match opens its page."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from starlette.responses import RedirectResponse, Response

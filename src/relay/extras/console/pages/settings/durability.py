@@ -1,7 +1,5 @@
 """The settings page, which shows the durability guarantee as the database server currently reports it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from starlette.responses import Response

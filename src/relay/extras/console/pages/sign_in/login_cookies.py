@@ -4,8 +4,6 @@ A cookie holds the login's secret and its destination, which is the page to open
 from the `state` that the identity provider sends back.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from urllib.parse import quote, unquote

@@ -4,8 +4,6 @@ The key never appears in a URL, cookie or page. Signing in redirects only to con
 single sign-on, from the redirect to the identity provider until its callback.
 """
 
-from __future__ import annotations
-
 import hmac
 import re
 from urllib.parse import urlencode, urlsplit, urlunsplit

@@ -3,8 +3,6 @@
 The guide creates at most one endpoint and one vendor source. Its progress is derived from those, and is not stored.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from relay.domain.endpoints.operational import wants_only_notices

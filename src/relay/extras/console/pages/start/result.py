@@ -3,8 +3,6 @@
 The step shows the endpoint's newest delivery. If the source rejects requests, it also shows the reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 

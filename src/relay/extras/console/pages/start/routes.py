@@ -7,8 +7,6 @@ appears only in the response that created it.
 the tenant is a customer, or already has more than the guide creates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

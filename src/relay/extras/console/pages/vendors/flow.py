@@ -3,8 +3,6 @@
 A source's "flow" is the list of its endpoints. A "tone" is the color of a status. `_TONES` lists them, worst first.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

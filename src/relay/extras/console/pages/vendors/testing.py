@@ -4,8 +4,6 @@ The source's handlers treat the test as a real event unless they check the `Rela
 them before the user sends it.
 """
 
-from __future__ import annotations
-
 from starlette.responses import Response
 from starlette.routing import Route
 

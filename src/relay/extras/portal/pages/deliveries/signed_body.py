@@ -1,7 +1,5 @@
 """Find the exact body of a delivery's latest signed request, so that a customer can test a verifier with it."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Sequence
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """Describe what a receiver's developer must know: how requests are signed, and how long failures are retried."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from relay.domain.delivery.backoff import RetryPolicy, planned_retries

@@ -1,7 +1,5 @@
 """The transformation editor in the portal."""
 
-from __future__ import annotations
-
 from starlette.responses import Response
 
 from relay.domain import ids

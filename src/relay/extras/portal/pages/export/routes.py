@@ -1,7 +1,5 @@
 """Show the export form, and stream the file."""
 
-from __future__ import annotations
-
 from starlette.responses import Response
 
 from relay.extras.portal.pages.deliveries.routes import endpoint_urls

@@ -1,7 +1,5 @@
 """Replay the events that an endpoint was never sent or that failed, and watch or cancel the replay."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Serve Svix's operations that list attempts, relate messages (events) to endpoints, and resend a message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """Svix's authentication operations, which create and revoke portal sessions."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from pydantic import Field

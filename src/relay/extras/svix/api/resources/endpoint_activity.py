@@ -1,7 +1,5 @@
 """An endpoint's statistics and example messages."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from pydantic import NonNegativeInt

@@ -1,7 +1,5 @@
 """Health checks. They need no token."""
 
-from __future__ import annotations
-
 from relay.extras.svix.api import responses
 from relay.extras.svix.api.routing import NO_CONTENT, Request, Router, respond
 from relay.services.readiness import OK

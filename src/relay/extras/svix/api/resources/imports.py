@@ -6,8 +6,6 @@ with `?own=true` updates that time in the same request. Even after an interrupti
 user's edit.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import Field

@@ -3,8 +3,6 @@
 Each operation starts one of Relay's replays. A background task is that replay in Svix's format.
 """
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Annotated, Any, Literal
 from uuid import UUID
