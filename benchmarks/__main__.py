@@ -105,9 +105,10 @@ async def benchmark(options: argparse.Namespace) -> None:
     results: dict[str, Results] = {}
 
     async def measure(scenario: Scenario, versions: Sequence[Version], rounds: int, *, count_calls: bool) -> Results:
-        results[scenario.name] = measured = await run_scenario(
+        measured = await run_scenario(
             scenario, versions, rounds=rounds, scale=options.scale, count_calls=count_calls, seeds=options.seeds
         )
+        results[scenario.name] = {**results.get(scenario.name, {}), **measured}
         print(f"\n{scenario.summary}\n\n{report.tables(scenario.name, measured)}\n", flush=True)
         if options.output:
             options.output.write_text(json.dumps(results, indent=2) + "\n")

@@ -90,14 +90,19 @@ def memory_mib(relay: Deployment, only: str | None = None) -> float:
 
 
 async def memory_figures(relay: Deployment) -> Figures:
-    """Return the memory of the services, and the proportional set size of PostgreSQL with full shared buffers."""
-    services = memory_mib(relay)
+    """Return the memory of the services, and that of PostgreSQL before and after its shared buffers have filled."""
+    figures = {"memory, MiB": memory_mib(relay), "PostgreSQL memory, quiet, MiB": _postgres_mib(relay)}
     await _fill_shared_buffers(relay)
-    postgres = 0
+    return figures | {"PostgreSQL memory, busy, MiB": _postgres_mib(relay)}
+
+
+def _postgres_mib(relay: Deployment) -> float:
+    """Return the proportional set size of PostgreSQL's processes."""
+    postgres = 0.0
     for process in tree(psutil.Process(relay.sql.get_server_pid()).ppid()):
         with contextlib.suppress(psutil.NoSuchProcess):  # A backend or an autovacuum worker can exit at any time.
             postgres += psutil.Process(process.pid).memory_full_info().pss
-    return {"memory, MiB": services, "PostgreSQL memory, MiB": postgres / 2**20}
+    return postgres / 2**20
 
 
 async def _fill_shared_buffers(relay: Deployment) -> None:

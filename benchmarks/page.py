@@ -52,7 +52,8 @@ class Workload:
 
 _LATENCIES = ("time to 202 p50, ms", "time to 202 p99, ms", "post to arrival p50, ms", "post to arrival p99, ms")
 _DELIVERY_COSTS = ("deliveries per second", "CPU per delivery, µs", "WAL bytes per delivery", "disk bytes per delivery")
-_MEMORY = ("memory, MiB", "PostgreSQL memory, MiB")
+_MEMORY = ("memory, MiB", "PostgreSQL memory, busy, MiB")
+_QUIET_MEMORY = ("memory, MiB", "PostgreSQL memory, quiet, MiB", "PostgreSQL memory, busy, MiB")
 _THROUGHPUT = ("events delivered per second", "CPU per event, µs", *_MEMORY)
 
 WORKLOADS = (
@@ -90,7 +91,7 @@ WORKLOADS = (
         "No traffic",
         "Relay starts on a migrated database, delivers 200 events, and then idles for ten seconds. So soon after a "
         "start, the CPU time can include PostgreSQL's first vacuum.",
-        ("start to ready, s", "CPU per second, µs", "statements per second", *_MEMORY),
+        ("start to ready, s", "CPU per second, µs", "statements per second", *_QUIET_MEMORY),
         versions=BOTH_LAYOUTS,
     ),
     Workload("drain", "A backlog", "Relay delivers a backlog of 24,000 events.", _DELIVERY_COSTS),
@@ -116,6 +117,32 @@ WORKLOADS = (
             "failed attempts in broadcasts",
         ),
         cases={"many-hosts": "HTTP/2", "http1": "HTTP/1.1"},
+    ),
+    Workload(
+        "services",
+        "The cost of explicit acks",
+        "A producer keeps 32 events in progress, each with an idempotency key, an HMAC signature, a client certificate "
+        "and a schema. Three endpoints acknowledge each event over TLS. A plain event has a bearer key, no TLS and one "
+        "endpoint, whose 2xx is the ack. A round runs each load twice, in opposite orders.",
+        (
+            *(f"{load}: CPU per event, µs" for load in ("plain", "three acks", "acks and receipt")),
+            *(f"{load}: CPU, times plain" for load in ("three acks", "acks and receipt")),
+        ),
+        cases={"cost": "Result"},
+    ),
+    Workload(
+        "services",
+        "Explicit acks with a quorum",
+        "A producer posts 200 such events, one at a time, and two of three database servers must have each write. The "
+        "acks come one after another, while a reader calls `/wait`. The servers share the machine's cores and disk.",
+        (
+            "gateway's checks p99, ms",
+            "time to 202 p50, ms",
+            "last ack's request p50, ms",
+            "last ack's response to that of /wait p50, ms",
+            "post to the response of /wait p50, ms",
+        ),
+        cases={"quorum": "Result"},
     ),
     Workload(
         "defaults",
