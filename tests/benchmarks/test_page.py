@@ -52,7 +52,7 @@ def test_workloads_name_existing_cases():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("workload", WORKLOADS, ids=lambda each: each.name)
+@pytest.mark.parametrize("workload", WORKLOADS, ids=lambda each: f"{each.name}: {each.title}")
 async def test_scenario_reports_the_figures_of_its_section(workload):
     last = replace(workload, cases=dict([*workload.cases.items()][-1:]), versions=workload.versions[-1:])
     results = await run_scenario(last.scenario, last.versions, rounds=1, scale=0.01, count_calls=False)
