@@ -6,7 +6,19 @@ import re
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.doc_blocks import DIAGRAM, NOT_RUN, QUERY, RUN, SHELL, CodeBlock, all_blocks
+from tests.support.doc_blocks import (
+    ANSWER,
+    DIAGRAM,
+    FILE,
+    NOT_RUN,
+    OUTPUT,
+    QUERY,
+    RUN,
+    SHELL,
+    CodeBlock,
+    all_blocks,
+    starts_relay,
+)
 
 ALL = all_blocks()
 MIN_REASON_LENGTH = 15
@@ -36,7 +48,12 @@ def test_the_test_that_runs_a_block_reads_it_from_its_page():
     assert [str(block) for block in run if block.page not in (ROOT / block.note).read_text()] == []
 
 
-@pytest.mark.parametrize("block", [each for each in ALL if each.language == "json"], ids=str)
+def test_output_is_shown_only_on_pages_that_are_compared_with_a_run():
+    shown = {block.page for block in ALL if block.mark in (OUTPUT, FILE, ANSWER)}
+    assert [page for page in shown if not starts_relay(ROOT / page)] == []
+
+
+@pytest.mark.parametrize("block", [each for each in ALL if each.language == "json" and each.mark != OUTPUT], ids=str)
 def test_json_block_is_valid(block: CodeBlock) -> None:
     json.loads(block.text)
 

@@ -2,7 +2,8 @@
 
 A comment before a block says how it is tested. ``<!-- run: tests/… -->`` names the test that runs it, and ``<!-- not
 run: … -->`` explains why none can. ``tests/system/test_doc_examples.py`` runs the shell commands and queries that have
-no comment. Generated sections have no comments.
+no comment. Generated sections have no comments. ``tests/support/reader.py`` has the comments of the pages that start
+their own Relay and show their output.
 """
 
 import re
@@ -16,9 +17,10 @@ from tests.docs.tree import ROOT
 SHELL, QUERY = "sh", "sql"
 DIAGRAM = "mermaid"
 RUN, NOT_RUN = "run", "not run"
+SERVER, OUTPUT, FILE, ANSWER = "server terminal", "output", "file", "answer"
 
 _FENCE = re.compile(r" *```(\w*)")
-_MARK = re.compile(rf"<!-- ({RUN}|{NOT_RUN}): (.+) -->")
+_MARK = re.compile(rf"<!-- ({RUN}|{NOT_RUN}|{SERVER}|{OUTPUT}|{FILE}|{ANSWER})(?:: (.+))? -->")
 _SECTION_START = re.compile(r"<!-- (?:generated: )?(\w+)(?:: made by .*)? -->")
 _SECTION_END = re.compile(r"<!-- (?:\w+: )?end -->")
 
@@ -56,10 +58,12 @@ def blocks(page: Path) -> Iterator[CodeBlock]:
             inside, language = [], fence[1]
         elif inside is not None:
             mark = _MARK.fullmatch(before.strip())
-            kind, note = mark.groups() if mark else ("", "")
+            kind, note = mark.groups("") if mark else ("", "")
             text = dedent("\n".join(inside))
             yield CodeBlock(str(page.relative_to(ROOT)), number - len(inside) - 1, language, text, kind, note, section)
             inside, before = None, ""
+        elif _MARK.fullmatch(line.strip()):
+            before = line
         elif line.strip():
             before = line
             section = (
@@ -67,6 +71,11 @@ def blocks(page: Path) -> Iterator[CodeBlock]:
                 if _SECTION_END.fullmatch(line)
                 else (start[1] if (start := _SECTION_START.fullmatch(line)) else section)
             )
+
+
+def starts_relay(page: Path) -> bool:
+    """Return whether a page's reader starts Relay, so that the page needs no prepared one."""
+    return any(each.mark == SERVER for each in blocks(page))
 
 
 def all_blocks() -> list[CodeBlock]:

@@ -12,7 +12,7 @@ import pytest
 
 from tests.docs.tree import ROOT
 from tests.support.database import Server
-from tests.support.doc_blocks import QUERY, SHELL, CodeBlock, all_blocks, blocks, pages
+from tests.support.doc_blocks import QUERY, SHELL, CodeBlock, all_blocks, blocks, pages, starts_relay
 from tests.support.doc_examples import (
     CUSTOMER_COMMAND,
     ExampleEnvironment,
@@ -54,7 +54,7 @@ def _shell_blocks(page: Path, section: str) -> list[CodeBlock]:
     return [each for each in blocks(page) if each.language == SHELL and not each.mark and each.section == section]
 
 
-PAGES = [page for page in pages() if _shell_blocks(page, "")]
+PAGES = [page for page in pages() if _shell_blocks(page, "") and not starts_relay(page)]
 
 
 @pytest.fixture
@@ -73,10 +73,8 @@ def examples_env(tmp_path: Path, empty_database: str, request: pytest.FixtureReq
         yield start_environment(installation, empty_database)
 
 
-@pytest.mark.parametrize(
-    "page",
-    [pytest.param(page, id=page.name, marks=() if page.name == "README.md" else pytest.mark.slow) for page in PAGES],
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_page_commands_work_in_order(page: Path, examples_env: ExampleEnvironment) -> None:
     with closing(ExampleResources(examples_env)) as resources:
         resources.create_delivery()
