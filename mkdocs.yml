@@ -20,72 +20,82 @@ markdown_extensions:
         - { name: mermaid, class: mermaid }
 
 nav:
-  - Manual:
-      - index.md
-      - getting-started.md
-      - concepts.md
+  - index.md
+  - Send:
       - tutorials/send-webhooks.md
-      - tutorials/build-an-application.md
-      - tutorials/build-a-typescript-application.md
-      - tutorials/receive-webhooks.md
-      - tutorials/set-up-a-server.md
-      - guides/publishing.md
-      - guides/endpoints.md
-      - guides/retries.md
-      - guides/notices.md
-      - guides/troubleshooting-deliveries.md
-      - guides/recovery.md
-  - Features:
-      - Publishing:
-          - guides/vendor-webhooks.md
+      - Your application:
+          - tutorials/build-an-application.md
+          - tutorials/build-a-typescript-application.md
+          - guides/publishing.md
           - guides/python-client.md
           - guides/typescript-client.md
           - guides/any-language.md
           - guides/outbox.md
-          - guides/publish-from-a-queue.md
-          - guides/event-catalog.md
-      - Delivering:
-          - guides/verify-webhooks.md
-          - guides/acks.md
-          - guides/chats.md
-          - guides/queues-and-buckets.md
-          - guides/filters.md
-          - guides/transformations.md
-          - guides/ordering.md
-          - guides/scheduling.md
-          - guides/receiver-authentication.md
-          - guides/pull.md
-          - guides/preview.md
-          - guides/operational-events.md
-      - Serving customers:
+      - Your customers:
           - guides/customers.md
           - guides/portal.md
+          - guides/event-catalog.md
+          - guides/change-a-payload.md
+          - guides/verify-webhooks.md
           - guides/mcp-events.md
+      - Moving to Relay:
           - guides/replace-your-sender.md
           - guides/migrating-from-svix.md
-      - Administration:
+  - Receive:
+      - tutorials/receive-webhooks.md
+      - guides/vendor-webhooks.md
+  - Between services:
+      - tutorials/between-services.md
+      - Producers:
           - guides/authentication.md
-          - guides/console.md
-          - guides/config-in-git.md
-          - guides/change-a-payload.md
-          - guides/erasure.md
-          - guides/ai-assistant.md
-      - Operations:
+          - guides/publish-from-a-queue.md
+      - Consumers:
+          - guides/acks.md
+          - guides/pull.md
+          - guides/queues-and-buckets.md
+          - guides/receiver-authentication.md
+  - Run a server:
+      - tutorials/set-up-a-server.md
+      - Keep it running:
+          - operations/monitoring.md
+          - operations.md
+          - operations/backup.md
+          - operations/off-site-copies.md
+          - operations/upgrading.md
+          - operations/maintenance.md
+          - operations/security.md
+      - Other ways to deploy:
           - operations/deployment.md
           - operations/separate-services.md
           - operations/kubernetes.md
           - operations/managed-postgresql.md
+      - More machines:
           - operations/high-availability.md
           - operations/three-machines.md
           - operations/scaling.md
-          - operations/monitoring.md
-          - operations/security.md
-          - operations/upgrading.md
-          - operations/backup.md
-          - operations/off-site-copies.md
-          - operations/maintenance.md
-          - operations.md
+  - Guides:
+      - Failures:
+          - guides/troubleshooting-deliveries.md
+          - guides/recovery.md
+          - guides/retries.md
+          - guides/notices.md
+          - guides/operational-events.md
+      - Endpoints:
+          - guides/endpoints.md
+          - guides/filters.md
+          - guides/transformations.md
+          - guides/preview.md
+          - guides/ordering.md
+          - guides/scheduling.md
+          - guides/chats.md
+      - Administration:
+          - guides/console.md
+          - guides/config-in-git.md
+          - guides/erasure.md
+          - guides/ai-assistant.md
   - Reference:
+      - reference/glossary.md
+      - reference/defaults.md
       - reference/cli.md
       - reference/api.md
       - reference/endpoint-options.md
