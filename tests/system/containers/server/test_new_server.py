@@ -7,8 +7,9 @@ import pytest
 
 from scripts.install_test_tools import read_current
 from tests.support.doc_blocks import block
+from tests.support.shown_output import shows
 from tests.system.containers.engine import wait_until
-from tests.system.containers.server.loss import CONFIG, COPIES, STATUS, snapshots
+from tests.system.containers.server.loss import CONFIG, COPIES, STATUS, example_config, snapshots
 from tests.system.containers.server.servers import (
     DEBIAN_13,
     HOST,
@@ -78,6 +79,11 @@ def small_disk(server, directory):
         server.run(f"umount {directory}")
 
 
+def assert_tutorial_shows(output, first_words):
+    """Compare the output with the tutorial's block that has a line with these first words."""
+    assert shows(output, block(TUTORIAL, first_words).text.replace("hooks.example.com", HOST)), output
+
+
 def shown_settings(server, variables=""):
     return {each["name"]: each["value"] for each in server.json(f"{variables} relay admin config")}
 
@@ -119,6 +125,7 @@ def test_too_little_space_for_the_code_changes_nothing(empty_server):
 
 def test_first_run_prints_both_keys_and_no_warning(installation, server):
     _, result = installation
+    assert_tutorial_shows(result.stdout, "Save this API key")
     assert server.output("cat /var/lib/relay/secret-keys") in result.stdout
     assert count_warnings(result) == 0, result.stderr
     assert server.key_names()
@@ -132,9 +139,18 @@ def test_installed_packages_are_the_locked_versions(server):
     assert locked <= installed
 
 
-def test_tutorial_turns_on_notices(server, receiver):
-    server.run(re.sub(r"https://\S+", f"http://{receiver.address}/notices", block(TUTORIAL, "relay notices").text))
-    wait_until("the first notice has arrived", lambda: receiver.accepted_at("/notices"))
+def test_tutorial_turns_on_notices_and_copies_and_passes_the_doctor(server, receiver, object_store):
+    add_recipient = re.sub(r"https://\S+", f"http://{receiver.address}/notices", block(TUTORIAL, "relay notices").text)
+    assert_tutorial_shows(server.output(f"{add_recipient} --text"), "It will not hear about")
+    assert receiver.accepted_at("/notices")
+
+    server.append(CONFIG, example_config(object_store, "secret"))
+    try:
+        assert_tutorial_shows(server.install().stdout, "==> Copying a backup")
+        assert_tutorial_shows(server.output(f"{block(TUTORIAL, 'relay doctor').text} --text"), "Found no problems")
+    finally:
+        server.run(f"rm {CONFIG}")
+        server.install()
 
 
 def test_second_run_keeps_everything_and_fails_no_request(server, receiver):
