@@ -11,6 +11,13 @@ from tests.support.installation import RELAY, START_SECONDS, Installation
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("jq", "curl")]
 
+ADD_CUSTOMER = """
+relay admin tenants create Acme --id acct_acme --kind organization
+export RELAY_API_KEY=$(relay keys create backend --scope admin --tenant acct_acme | jq -r .secret)
+relay customers create "Ada's Bakery" --uid cus_42
+relay endpoints create "$HOOK_URL" --name shop --tenant cus_42
+echo '{}' | relay send invoice.paid --tenant cus_42
+"""
 WAIT_FOR_RECEIPTS = """
 for id in $(relay events list --tenant cus_42 | jq -r '.[].receipt_id'); do
   curl -fsS "$RELAY_URL/v1/receipts/$id/wait" -H "Authorization: Bearer $RELAY_API_KEY" -H 'Relay-Tenant: cus_42'
@@ -28,7 +35,7 @@ def assert_finds_the_customers_receipt(shell):
         assert {"cus_42", receipt["tenant"]} <= set(run_on_terminal(shell, *command).split())
 
 
-def test_guide_delivers_to_a_customer(tmp_path, receiver):
+def test_an_organization_finds_its_customers_events(tmp_path, receiver):
     script = "\n".join(each.text for each in all_blocks() if each.note == "tests/system/test_customers_guide.py")
     installation = Installation(tmp_path, None)
     try:
@@ -40,10 +47,10 @@ def test_guide_delivers_to_a_customer(tmp_path, receiver):
             "RELAY_API_KEY": shell.run_json("keys", "create", "ops", "--scope", "operator")["secret"],
             "HOOK_URL": receiver.url("/ok"),
         }
-        command = ["bash", "-euo", "pipefail", "-c", script + WAIT_FOR_RECEIPTS]
+        command = ["bash", "-euo", "pipefail", "-c", ADD_CUSTOMER + script + WAIT_FOR_RECEIPTS]
         subprocess.run(command, env=environment, cwd=tmp_path, timeout=3 * START_SECONDS, check=True)
         organization = Shell(RELAY_URL=relay.url, RELAY_API_KEY=(tmp_path / "key").read_text(), RELAY_TENANT="*")
         assert_finds_the_customers_receipt(organization)
     finally:
         installation.close()
-    assert json.loads((tmp_path / "outcomes.json").read_text()) == ["delivered", "delivered"]
+    assert json.loads((tmp_path / "outcomes.json").read_text()) == ["delivered"]

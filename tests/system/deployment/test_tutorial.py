@@ -1,6 +1,7 @@
-"""Follow the sending tutorial's own blocks, from a clone to a verified delivery and an embedded portal in Chromium.
+"""Follow the sending path's production steps, up to a verified delivery and an embedded portal in Chromium.
 
-Its production steps run on both kinds of server: one service behind Caddy, and separate services behind nginx.
+They run on both kinds of server: one service behind Caddy, and separate services behind nginx. The steps on the
+reader's own machine are in `tests/system/test_paths.py`.
 """
 
 import asyncio
@@ -31,7 +32,13 @@ pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("bash", "curl", "git",
 PAGE = "docs/tutorials/send-webhooks.md"
 SEPARATE_PAGE = "docs/operations/separate-services.md"
 ON_CALL = "oncall@example.com"
-START, CREATE_ORGANIZATION, REGISTER, ADD_ENDPOINT, PUBLISH, CREATE_SESSION, CONFIGURE, CREATE_KEYS = shell_blocks(PAGE)
+CREATE_ORGANIZATION = block(PAGE, "relay admin tenants create").text
+REGISTER = block(PAGE, "curl -sS -X PUT").text
+PUBLISH = block(PAGE, "curl -sS http://127.0.0.1:8080/v1/events").text
+CREATE_SESSION = block(PAGE, "curl -sS http://127.0.0.1:8080/v1/tenants/cus_42/portal-sessions").text
+ADD_RECIPIENT = block(PAGE, "relay notices add https:").text
+APPLY = block(PAGE, "relay apply").text
+CREATE_KEYS = block(PAGE, "relay keys create events").text
 
 
 @pytest.fixture(scope="module")
@@ -141,8 +148,7 @@ async def check_prometheus(machine):
 
 async def add_verifying_receiver(machine):
     """Give the customer an endpoint. The test has no public address, so it must first allow private ones."""
-    await machine.run(CREATE_ORGANIZATION.splitlines()[-1])
-    add_endpoint = ADD_ENDPOINT.replace("/ok", "/verify")
+    add_endpoint = "relay endpoints create http://127.0.0.1:9099/verify --name shop --tenant cus_42"
     assert await machine.run(f"{add_endpoint} > /dev/null || echo $?") == "1"
     await machine.run(f"echo RELAY_ALLOW_PRIVATE_ENDPOINTS=true >> /etc/relay/relay.env; {INSTALLER}")
     secret = json.loads(await machine.run(add_endpoint))["secret"]
@@ -164,7 +170,8 @@ async def follow_tutorial(machine, prefix, inbox, browser_home):
     async with product(machine) as origin:
         configuration = block(PAGE, "settings:").text.replace("https://app.example.com", origin)
         (machine.root / "relay.yaml").write_text(configuration)
-        await machine.run(re.sub(r"https://\S+", ON_CALL, CONFIGURE))
+        for step in (CREATE_ORGANIZATION, re.sub(r"https://\S+", ON_CALL, ADD_RECIPIENT), APPLY):
+            await machine.run(step)
         assert [message["To"] for message in inbox.messages] == [ON_CALL, ON_CALL]
         assert json.loads(await machine.run("relay admin tenants show acct_acme"))["restrict_customer_keys"]
         for variable, command in zip(("EVENTS_KEY", "PORTAL_KEY"), CREATE_KEYS.splitlines(), strict=True):
@@ -203,15 +210,6 @@ async def check_senders_that_hang_up(machine):
         return len(json.loads(await machine.run("relay events list --source device"))) == 10
 
     await eventually(stored_all, START_SECONDS, "every request is stored")
-
-
-async def test_rehearsal(machine):
-    machine.start_in_terminal(START)
-    for step in (CREATE_ORGANIZATION, REGISTER, ADD_ENDPOINT):
-        await machine.run(step)
-    await publish(machine, "$RELAY_API_KEY")
-    session = json.loads(await machine.run(CREATE_SESSION))
-    assert session["url"].startswith(f"http://127.0.0.1:{machine.ports[8080]}/portal/")
 
 
 async def test_tutorial_on_one_service_behind_caddy(machine, inbox, tmp_path_factory):
