@@ -323,7 +323,7 @@ async def test_until_excludes_later_dead_letters(harness: Harness) -> None:
 
 @pytest.mark.parametrize("call", ["redrive", "discard"])
 async def test_manuals_loop_handles_each_earlier_dead_letter_once(harness: Harness, call: str) -> None:
-    """Follow the loop in docs/guides/recovery.md, while every delivery that is pending fails again."""
+    """Follow the loop in docs/reference/rules.md, while every delivery that is pending fails again."""
     fail = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where status = 'pending'"
     await harness.create()
     await harness.post_batch(3)
