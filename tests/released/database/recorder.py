@@ -28,6 +28,7 @@ from tests.released.database.formats import Formats
 from tests.released.database.forwarding import Forwarding
 from tests.released.database.handlers import Handlers
 from tests.released.database.inflow import Inflow
+from tests.released.database.internal_events import InternalEvents
 from tests.released.database.jobs import Jobs
 from tests.released.database.missed_types import MissedTypes
 from tests.released.database.missing_events import MissingEvents
@@ -189,6 +190,7 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Creations(scenario, relay),
             AppliedFiles(scenario, relay),
             DeliveryCounts(scenario, relay),
+            InternalEvents(scenario),
             Emails(scenario, inbox),
             scenario,
         ]

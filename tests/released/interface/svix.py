@@ -299,6 +299,7 @@ def _deletions(api: _Recorder) -> None:
     api.call(f"DELETE {_MESSAGE}/attempt/{{attempt}}/content")
     api.call(f"DELETE {_MESSAGE}/content")
     api.call(f"GET {_MESSAGE}", case="without content")
+    api.call("POST /app/{app}/msg/bulk-expunge", {"ids": [api.path["msg"]]})
     api.call(f"DELETE {_ENDPOINT}")
     api.call("DELETE /operational-webhook/endpoint/{endpoint}")
     api.call("DELETE /event-type/{name}", query={"expunge": True})
