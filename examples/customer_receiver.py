@@ -45,7 +45,7 @@ def make_handler(key: bytes, status: int) -> type[BaseHTTPRequestHandler]:
             # A real server stores the event here, unless it has already stored one with this `webhook-id`.
             headers = [f"{name}: {value}" for name, value in self.headers.items()]
             request = "\n".join([f"POST {self.path}", *headers, "", body.decode(errors="replace")])
-            print(f"\n{request}\n\nThe signature is valid. Returning {status}.", flush=True)
+            print(f"\n{request}\n\nThe signature is valid. Returning {status}.\n", end="", flush=True)
             self.send_response(status)
             self.end_headers()
 

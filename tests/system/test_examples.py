@@ -4,6 +4,7 @@ import asyncio
 import re
 import subprocess
 import sys
+from contextlib import asynccontextmanager
 from uuid import uuid4
 
 import pytest
@@ -16,14 +17,14 @@ PAYLOAD = '{"order": 1042}'
 WAIT_SECONDS = 60
 
 
-@pytest.fixture
-async def example_receiver():
-    """The receiver's URL, and a function that stops it and returns the deliveries that it printed."""
+@asynccontextmanager
+async def run_receiver(program, secret):
+    """Yield the receiver's URL, and a function that stops it and returns the lines that it printed."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
-        ROOT / "examples/receiver.py",
+        ROOT / "examples" / program,
         "--port=0",
-        env={"WEBHOOK_SECRET": SECRET},
+        env={"WEBHOOK_SECRET": secret},
         stdout=subprocess.PIPE,
     )
 
@@ -39,6 +40,12 @@ async def example_receiver():
         yield url, stop
     finally:
         await stop()
+
+
+@pytest.fixture
+async def example_receiver():
+    async with run_receiver("receiver.py", SECRET) as receiver:
+        yield receiver
 
 
 def produce(running, key, payload=PAYLOAD):
@@ -88,6 +95,16 @@ async def test_the_receiver_rejects_a_wrong_signature(running, example_receiver)
     await wait_for_attempts(running, [401])
 
     assert await stop() == []
+
+
+async def test_the_customers_receiver_rejects_a_wrong_signature(running):
+    async with run_receiver("customer_receiver.py", "whsec_" + "A" * 32) as (url, stop):
+        add_endpoint(running.gateway, url, signature="standard", secret="whsec_" + "B" * 32)
+        publish(running, str(uuid4()))
+
+        await wait_for_attempts(running, [401])
+
+        assert PAYLOAD not in await stop()
 
 
 def test_the_producer_gets_the_same_receipt_when_it_retries(running):

@@ -34,7 +34,7 @@ SEPARATE_PAGE = "docs/operations/separate-services.md"
 ON_CALL = "oncall@example.com"
 CREATE_ORGANIZATION = block(PAGE, "relay admin tenants create").text
 REGISTER = block(PAGE, "curl -sS -X PUT").text
-PUBLISH = block(PAGE, "curl -sS http://127.0.0.1:8080/v1/events").text
+PUBLISH = "\n".join(block(PAGE, prefix).text for prefix in ("RESPONSE=", 'echo "$RESPONSE"'))
 CREATE_SESSION = block(PAGE, "curl -sS http://127.0.0.1:8080/v1/tenants/cus_42/portal-sessions").text
 ADD_RECIPIENT = block(PAGE, "relay notices add https:").text
 APPLY = block(PAGE, "relay apply").text
