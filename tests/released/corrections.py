@@ -10,6 +10,7 @@ BREAKS = {
         "openapi: /v1/receipts/{id}/acks POST security hmac(ingest)*",
         "openapi: /v1/receipts/{id}/acks POST security mtls(ingest)",
     ],
+    "`log_lines_dropped` at `debug`": ["logs: event log_lines_dropped level"],
 }
 """The deliberate breaks of the latest release's interface.
 
