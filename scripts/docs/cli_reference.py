@@ -1,8 +1,8 @@
-"""Generate the reference in `docs/reference/cli.md` from the click commands, with every option and example."""
+"""Generate the reference in `docs/reference/cli.md` from the click commands, with every flag and example."""
 
 import inspect
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 import click
 
@@ -11,9 +11,10 @@ from relay.cli.input.listing import TIME_FORMATS
 from relay.cli.input.options import example_lines
 from relay.cli.main import relay
 from relay.cli.spellings import UNLISTED_FLAGS
+from relay.domain.endpoints.config import OPTIONS
 
-_IN_USAGE = {"--json": "[--json]", "--tenant": "[--tenant ID]"}
-"""Common options. The page's introduction describes them, and each usage line shows those that apply."""
+_IN_USAGE = {"--tenant": "[--tenant ID]"}
+"""Common options. The page's introduction describes them, and each command's arguments show those that apply."""
 
 _COMMON_ROWS = {
     "| `--yes` | Skip the confirmation prompt. |": "[--yes]",
@@ -23,8 +24,22 @@ _COMMON_ROWS = {
 }
 """Options that are common only with this meaning. A command that describes one differently keeps its row."""
 
-_MIN_SHARED = 4
+_MIN_SHARED = 2
 """A command that shares this many options with an earlier one links to that command's table."""
+
+_CREDENTIAL_FAMILIES = ("--tls-", "--oauth2-", "--aws-", "--login-", "--gcp-")
+_FAMILIES = ("--hmac-", *_CREDENTIAL_FAMILIES)
+"""A command that shares all the flags with one of these prefixes names them together, as in `--tls-*`."""
+
+_CREATE_ENDPOINT, _UPDATE_ENDPOINT = "relay endpoints create", "relay endpoints update"
+_ENDPOINT_FLAGS = {
+    *("--name", "--source", "--sign-as-vendor", "--wildcard-source", "--channel", "--success-status"),
+    *(option.flag for option in OPTIONS),
+}
+"""The flags of those two commands that `endpoint-options.md` describes, besides the credentials."""
+
+_RARE = "relay admin "
+"""These commands get only a summary, examples and the names of their flags. Their `--help` has the rest."""
 
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
@@ -43,22 +58,37 @@ def _leaf_commands(ctx: click.Context, group: click.Group) -> Iterator[tuple[cli
 
 
 def reference() -> str:
-    """Render each command's description, example, usage and options."""
+    """Render each command's description, examples, arguments and options."""
     described_in: dict[str, str] = {}
     return "\n".join(line for ctx, command in commands() for line in _section(ctx, command, described_in))
 
 
 def _section(ctx: click.Context, command: click.Command, described_in: dict[str, str]) -> Iterator[str]:
-    yield from (f"### relay {' '.join(ctx.command_path.split()[1:])}", "", *_help(command), "")
+    path = ctx.command_path
+    is_rare = path.startswith(_RARE)
+    description = _help(command)[:1] if is_rare else _help(command)
+    yield from (f"### {path}", "", *description, "")
     yield from ("```sh", *example_lines(command), "```", "")
     options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
-    own = [each for each in options if not {"--help", "--text", *_IN_USAGE} & set(each.opts)]
+    own = [each for each in options if not {"--help", "--json", "--text", *_IN_USAGE} & set(each.opts)]
     common = [_COMMON_ROWS[row] for row in map(_row, own) if row in _COMMON_ROWS]
     common += [_IN_USAGE[flag] for each in options for flag in each.opts if flag in _IN_USAGE]
     own = [each for each in own if _row(each) not in _COMMON_ROWS]
-    arguments = [piece for piece in command.collect_usage_pieces(ctx) if own or piece != command.options_metavar]
-    yield from (f"Usage: `{' '.join([ctx.command_path, *arguments, *common])}`", "")
-    yield from _options(ctx.command_path, own, described_in)
+    arguments = [piece for piece in command.collect_usage_pieces(ctx) if piece != command.options_metavar]
+    if arguments or common:
+        yield from (f"Arguments: `{' '.join([*arguments, *common])}`", "")
+    if is_rare and own:
+        yield from (f"Options: {_flag_list(own, _FAMILIES)}.", "")
+        return
+    declared = [each for each in own if path in (_CREATE_ENDPOINT, _UPDATE_ENDPOINT) and _is_endpoint_option(each)]
+    yield from _options(path, [each for each in own if each not in declared], described_in)
+    if declared:
+        flags = _flag_list(declared, _FAMILIES if path == _UPDATE_ENDPOINT else ())
+        yield from (f"[Endpoint options](endpoint-options.md) has the rest: {flags}.", "")
+
+
+def _is_endpoint_option(option: click.Option) -> bool:
+    return option.opts[0] in _ENDPOINT_FLAGS or option.opts[0].startswith(_CREDENTIAL_FAMILIES)
 
 
 def _options(path: str, options: list[click.Option], described_in: dict[str, str]) -> Iterator[str]:
@@ -72,12 +102,27 @@ def _options(path: str, options: list[click.Option], described_in: dict[str, str
     if rows:
         yield from ("| Option | Meaning |", "|---|---|", *rows, "")
     for earlier, group in shared.items():
-        flags = ", ".join(f"`{flag}`" for each in group for flag in _flags(each))
+        flags = _flag_list(group, _whole_families(group, earlier, described_in))
         yield from (f"It also takes these options of [`{earlier}`](#{earlier.replace(' ', '-')}): {flags}.", "")
     for row in rows:
         described_in.setdefault(row, path)
         # An `update` command's help has the same text without the default.
         described_in.setdefault(re.sub(r" Default: .*", " |", row), path)
+
+
+def _whole_families(shared: list[click.Option], earlier: str, described_in: dict[str, str]) -> list[str]:
+    """Return the prefixes for which `shared` has every flag in the table of the command `earlier`."""
+    in_table = {re.findall(r"--[\w-]+", row)[0] for row, path in described_in.items() if path == earlier}
+    left_out = in_table - {flag for each in shared for flag in each.opts}
+    return [prefix for prefix in _FAMILIES if not any(flag.startswith(prefix) for flag in left_out)]
+
+
+def _flag_list(options: list[click.Option], families: Sequence[str] = ()) -> str:
+    names = []
+    for option in options:
+        for flag in _flags(option):
+            names.append(next((f"{prefix}*" for prefix in families if flag.startswith(prefix)), flag))
+    return ", ".join(f"`{name}`" for name in dict.fromkeys(names))
 
 
 def _help(command: click.Command) -> list[str]:
@@ -93,6 +138,7 @@ def _flags(option: click.Option) -> list[str]:
 def _row(option: click.Option) -> str:
     value = "" if option.is_flag else f" {_value(option)}"
     text = (option.help or "").replace(f": {TIME_FORMATS}", "")  # The page's introduction has these formats.
+    text = text.replace("Can be repeated.", "Repeatable.")
     default = f" Default: {option.default}." if option.show_default else ""
     return f"| `{', '.join(_flags(option))}{value}` | {text}{default} |"
 

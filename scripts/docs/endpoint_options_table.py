@@ -18,7 +18,7 @@ _GUIDES = {
     "transformation": "transformations.md",
     "channels": "change-a-payload.md",
     "retry": "retries.md",
-    "ack": "verify-webhooks.md",
+    "ack": "acks.md",
     "signature": "verify-webhooks.md",
     "aws": "queues-and-buckets.md",
     "gcp": "queues-and-buckets.md",

@@ -5,5 +5,5 @@ from relay.web.errors import ERRORS
 
 def reference() -> str:
     """Return the error table as Markdown, for the documentation."""
-    rows = [f"| `{code}` | {kind.status} | {kind.title} | {kind.meaning} |" for code, kind in ERRORS.items()]
-    return "\n".join(["| code | status | title | meaning |", "|---|---|---|---|", *rows, ""])
+    rows = [f"| `{code}` | {kind.status} | {kind.meaning} |" for code, kind in ERRORS.items()]
+    return "\n".join(["| code | status | meaning |", "|---|---|---|", *rows, ""])

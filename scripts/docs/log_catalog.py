@@ -236,6 +236,8 @@ def events() -> dict[str, tuple[str, str]]:
         for kind in t.EVENT_TYPES
         if kind not in _LOGGED_PER_ITEM
     }
+    # The log writer inserts this line itself, at a higher level than its telemetry event has.
+    table[t.LogLinesDropped.log_name] = ("warning", _description(t.LogLinesDropped))
     return dict(sorted((table | DIRECT_EVENTS).items()))
 
 

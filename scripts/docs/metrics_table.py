@@ -1,7 +1,9 @@
 """Generate the tables of the metrics reference."""
 
 from relay.observability.metrics.definitions import ALL_METRICS, Process
-from relay.observability.metrics.model import Metric
+from relay.observability.metrics.model import Label, Metric
+
+_LONG_LIST = 10
 
 
 def reference() -> str:
@@ -21,7 +23,16 @@ def _section(processes: list[Process]) -> list[str]:
 
 
 def _labels(metric: Metric) -> str:
-    return "; ".join(
-        f"`{label.name}`" + ("" if label.values is None else ": " + ", ".join(f"`{value}`" for value in label.values))
-        for label in metric.labels
-    )
+    return "; ".join(_label(metric, label) for label in metric.labels)
+
+
+def _label(metric: Metric, label: Label) -> str:
+    """List a label's values, unless a long list already stands elsewhere."""
+    if label.values is None:
+        return f"`{label.name}`"
+    if label.name == "provider":
+        return "[`provider`](providers.md)"
+    first = next(each for each in ALL_METRICS if label in each.labels)
+    if first is not metric and len(label.values) > _LONG_LIST:
+        return f"`{label.name}`: as for `{first.name}`"
+    return f"`{label.name}`: " + ", ".join(f"`{value}`" for value in label.values)

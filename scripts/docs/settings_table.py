@@ -24,6 +24,9 @@ _SECTIONS = {
 _GENERAL_RULES = re.compile(r" \(also 1/0.*|( with valid hosts and ports, and|, with) special characters in its .*")
 """The parts of a format's description that the page's introduction states for all settings."""
 
+_SSRF_RULE = re.compile(r" It must pass the same SSRF checks as endpoint URLs\.")
+"""The introduction states this for every service's URL."""
+
 
 def reference() -> str:
     """Return the settings as Markdown tables for the documentation."""
@@ -37,7 +40,7 @@ def reference() -> str:
                 "| setting | default | format | description |",
                 "|---|---|---|---|",
             ]
-        lines.append(f"| `{row.name}` | {_default(row)} | {_format(row)} | {row.about} |")
+        lines.append(f"| `{row.name}` | {_default(row)} | {_format(row)} | {_about(row)} |")
     return "\n".join(lines).strip() + "\n"
 
 
@@ -48,6 +51,10 @@ def _default(row: SettingDefinition) -> str:
     if row.private_default is None:
         return text
     return f"{text}; `{row.private_default}` while `RELAY_ALLOW_PRIVATE_ENDPOINTS` is true"
+
+
+def _about(row: SettingDefinition) -> str:
+    return _SSRF_RULE.sub("", row.about)
 
 
 def _format(row: SettingDefinition) -> str:

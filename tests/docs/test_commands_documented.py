@@ -14,6 +14,10 @@ from scripts.docs.cli_reference import commands, example_lines
 
 ALL = [(ctx.command_path, ctx, command) for ctx, command in commands()]
 
+CREATE = next(command for path, _, command in ALL if path == "relay endpoints create")
+CREATE_FLAGS = {flag for each in CREATE.params for flag in each.opts}
+"""The flags that a family such as `--hmac-*` stands for."""
+
 each_command = pytest.mark.parametrize(("path", "ctx", "command"), ALL, ids=[path for path, _, _ in ALL])
 
 
@@ -31,8 +35,16 @@ def test_each_section_names_every_flag_of_its_command() -> None:
     sections = generate_docs.COMMANDS.read().split("### ")[1:]
     for (path, _, command), section in zip(ALL, sections, strict=True):
         flags = {flag for each in command.params for flag in (*each.opts, *each.secondary_opts) if flag[0] == "-"}
-        named = set(re.findall(r"-[\w-]+", section.partition("Usage: ")[2]))
-        assert flags - named <= {"--text", "--customer", *UNLISTED_FLAGS}, path
+        named = set(re.findall(r"-[\w-]+", section.rpartition("```")[2]))
+        for prefix in re.findall(r"`(--[\w-]+-)\*`", section):
+            named |= {flag for flag in CREATE_FLAGS if flag.startswith(prefix)}
+        assert flags - named <= {"--json", "--text", "--customer", *UNLISTED_FLAGS}, path
+
+
+def test_page_names_the_commands_without_json() -> None:
+    (row,) = re.findall(r"^\| `--json` \|.*", generate_docs.COMMANDS.page.read_text(), re.MULTILINE)
+    without = {path for path, _, command in ALL if not any("--json" in each.opts for each in command.params)}
+    assert set(re.findall(r"`(relay [a-z -]+)`", row)) == without
 
 
 @each_command

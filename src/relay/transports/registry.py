@@ -85,14 +85,15 @@ def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Itera
 
 
 def describe_default(option: Option) -> str:
-    """Return a help sentence with an option's default and the transports that override it."""
+    """Return help text with an option's default, and with the transports and endpoints that have another one."""
     overrides: dict[str, list[str]] = {}  # The transports' names, by the value that they default to.
     by_transport = [(name, driver.defaults) for name, driver in DRIVERS.items()]
     for name, defaults in (*by_transport, ("telegram groups", GROUP_PACING)):
         if option.name in defaults:
             overrides.setdefault(format_value(defaults[option.name]), []).append(name)
     others = "".join(f", or {value} for {_join(names)}" for value, names in overrides.items())
-    return f"Default: {option.default_setting or format_value(option.default) or 'not set'}{others}."
+    default = option.default_setting or format_value(option.default) or "not set"
+    return f"Default: {default}{others}. {option.other_defaults}".rstrip()
 
 
 def _join(names: list[str]) -> str:

@@ -29,6 +29,8 @@ class Option(Declaration):
 
     If there is such a setting, passing null for the option when creating an endpoint selects that default.
     """
+    other_defaults: str = ""
+    """A sentence for `--help` and the API reference that says which endpoints start with another value."""
     section: Literal["general", "limits", "retries", "requests"] = "requests"
     """The part of the console's form and of `--help` that contains the option, as a key of `SECTIONS`."""
     api_before: str = "state"

@@ -158,7 +158,7 @@ IDEMPOTENT_REPLAYS = _counter(
 
 QUEUE_DEPTH = _reported_gauge(
     "relay_queue_depth",
-    "Deliveries by status, excluding delivered and scheduled ones",
+    "All tenants' deliveries by status, excluding delivered, scheduled and discarded ones",
     _enum_label("status", (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.DEAD)),
 )
 SCHEDULED = _reported_gauge(
@@ -384,7 +384,11 @@ UNACCOUNTED = _reported_gauge(
     "relay_unaccounted_deliveries",
     "Deliveries that the last integrity check (relay admin verify) could not account for",
 )
-DLQ_DEPTH = _reported_gauge("dlq_depth", "Deliveries in the dead-letter queue", *_per_consumer())
+DLQ_DEPTH = _reported_gauge(
+    "dlq_depth",
+    "Dead letters by endpoint, excluding customers' endpoints and events that matched no endpoint",
+    *_per_consumer(),
+)
 DLQ_INFLOW = Metric(
     "dlq_inflow_total",
     MetricType.COUNTER,
