@@ -100,15 +100,6 @@ class Machine:
         await self.run(INSTALLERS_RESULT.format(host=self.host, team=TEAM))
         await self.run(f"relay notices add {on_call}")
 
-    def start_in_terminal(self, command):
-        """Start a `relay` command that keeps running."""
-        environment = self._environment | self.settings | {"RELAY_DATA_DIR": str(self.root / ".relay")}
-        service = Service("terminal", shlex.split(command)[1:], environment, self.root / "terminal.log")
-        self._installation.services.append(service)
-        service.start()
-        assert service.started
-        return service
-
     async def run(self, script):
         """Run a block in the shell, and return its output."""
         text = self._relocate(f"{script}\n")
