@@ -1,4 +1,7 @@
-"""Follow the blocks of "Receive webhooks", with handlers that verify as they would without Relay."""
+"""Connect real handlers as the receiving path says. They verify as they would without Relay.
+
+`tests/system/test_paths.py` follows the path with its example handler.
+"""
 
 import hmac
 import json
@@ -14,10 +17,9 @@ import httpx
 import pytest
 import stripe
 
-from tests.docs.tree import ROOT
-from tests.support.doc_blocks import RUN, blocks
-from tests.support.installation import RELAY, START_SECONDS, Service, eventually, free_port
-from tests.support.machine import OUTSIDER, new_machine, shell_blocks
+from tests.support.doc_blocks import block
+from tests.support.installation import START_SECONDS, Service, eventually, free_port
+from tests.support.machine import OUTSIDER, new_machine
 from tests.support.packaging import create_repository, install, run_offline
 from tests.support.servers.github import REPO, TOKEN, GitHubStub
 from tests.support.servers.scripted_server import ScriptedServer
@@ -26,7 +28,7 @@ from tests.support.vendor_requests import signed_request, vendor_secret
 pytestmark = pytest.mark.requires_tool("bash", "jq")
 
 PAGE = "docs/tutorials/receive-webhooks.md"
-PRODUCTION_BLOCKS = 3
+GUIDE = "docs/guides/vendor-webhooks.md"
 SECRETS = {"github": "short", "stripe": vendor_secret("stripe")}
 
 
@@ -68,18 +70,22 @@ class Application:
         self.handled.clear()
 
 
+def create_sources(github_secret):
+    """Return the path's commands that create the real sources, with the handlers' secrets."""
+    commands = block(PAGE, "relay sources create payments").text
+    return commands.replace("whsec_YOURS", SECRETS["stripe"]).replace("YOURS", github_secret)
+
+
 class Reader:
-    """Runs the page's blocks in order. Only the ports are replaced."""
+    """Runs blocks in a shell. Only the ports are replaced."""
 
     def __init__(self, installation, application, programs):
-        self.blocks = [each.text for each in blocks(ROOT / PAGE) if each.mark == RUN]
         self._installation = installation
         self._port = str(application.server.port)
         self.url = f"http://127.0.0.1:{free_port()}"
         self._environment = {
             "PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
             **{name: installation.environment[name] for name in ("HOME", "TMPDIR", "RELAY_DATA_DIR")},
-            **{f"{name.upper()}_WEBHOOK_SECRET": secret for name, secret in SECRETS.items()},
             "RELAY_URL": self.url,
             "RELAY_BIND": urlsplit(self.url).netloc,
             "RELAY_METRICS_BIND": "127.0.0.1:0",
@@ -87,23 +93,20 @@ class Reader:
             "RELAY_RETRY_BASE_SECS": "0.1",
         }
 
-    def _next(self):
-        return self.blocks.pop(0).replace("3000", self._port)
-
-    def run(self, script=None):
-        """Run a script or the next block, keep the API key that it sets, and return its output."""
+    def run(self, script):
+        """Run a script, keep the API key that it sets, and return its output."""
         keep = 'printf "\\n%s" "$RELAY_API_KEY"'
-        command = ["bash", "-euo", "pipefail", "-c", f"{script or self._next()}\n{keep}"]
+        command = ["bash", "-euo", "pipefail", "-c", f"{self._localize(script)}\n{keep}"]
         done = subprocess.run(command, env=self._environment, capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == 0, done.stderr
         output, _, kept = done.stdout.rpartition("\n")
         self._environment["RELAY_API_KEY"] = kept
         return output
 
-    def start(self):
-        """Start the next block, whose last command keeps running."""
-        script = re.sub("(?m)^relay", "exec relay", self._next())
-        log = self._installation.directory / f"block-{len(self.blocks)}.log"
+    def start(self, command):
+        """Start a `relay` command that keeps running."""
+        script = re.sub(r"(\.venv/bin/)?relay ", "exec relay ", self._localize(command))
+        log = self._installation.directory / f"block-{len(self._installation.services)}.log"
         service = Service("block", (), self._environment, log, wrapper=("bash", "-c", script))
         self._installation.services.append(service)
         service.start()
@@ -114,6 +117,9 @@ class Reader:
         request = signed_request(provider, url, secret=secret or SECRETS[provider], event_id=event_id)
         return httpx.post(url, content=request.body, headers=request.headers, trust_env=False, timeout=60).status_code
 
+    def _localize(self, script):
+        return re.sub(r"\b3000\b", self._port, script)
+
 
 @pytest.fixture
 def application():
@@ -122,66 +128,52 @@ def application():
         yield application
 
 
-def deliver_first_webhook(reader, application):
-    commands = "\n".join(reader.blocks[:3]).replace("\\\n", "").splitlines()
-    assert len(commands) <= 5
-    up = reader.start()
-    assert up.started
-    reader.run()
-    reader.run()
-    application.expect("/github ping")
-    return up
-
-
-def test_five_commands_reach_a_verified_delivery(embedded_installation, application):
-    reader = Reader(embedded_installation, application, RELAY.parent)
-    deliver_first_webhook(reader, application)
-
-
 @pytest.mark.slow
 @pytest.mark.requires_tool("git")
-def test_whole_tutorial_from_a_wheel(embedded_installation, application, tmp_path):
+def test_real_handlers_from_a_wheel(embedded_installation, application, tmp_path):
     repository = create_repository(tmp_path / "repository")
     run_offline(sys.executable, "-m", "pip", "wheel", "--no-deps", repository, cwd=tmp_path)
     programs = install(tmp_path / "venv", *tmp_path.glob("relay_webhooks-*.whl"))
     reader = Reader(embedded_installation, application, programs)
-    assert deliver_first_webhook(reader, application).stop() == 0
+    first_run = reader.start("relay up --dev")
+    assert first_run.started
+    reader.run(block(PAGE, "export RELAY_API_KEY").text.splitlines()[0])
+    assert first_run.stop() == 0
 
-    up = reader.start()
-    assert up.started
+    assert reader.start(block(PAGE, "RELAY_PUBLIC_URL").text).started
     for host, status in (("localhost", 200), ("hooks.example.com", 404)):
-        assert (
-            httpx.get(f"{reader.url}/metrics", headers={"host": host}, trust_env=False, timeout=60).status_code
-            == status
-        )
-    code, payments = re.findall(r'"(https://hooks\.example\.com/in/\w+)"', reader.run())
-    other = "relay sources create other --provider stripe --secret-file - --forward-to http://127.0.0.1:%d/other"
-    reader.run(f'{other % application.server.port} <<< "$STRIPE_WEBHOOK_SECRET"')
+        response = httpx.get(f"{reader.url}/metrics", headers={"host": host}, trust_env=False, timeout=60)
+        assert response.status_code == status
+    created = reader.run(create_sources(SECRETS["github"]))
+    payments, code = re.findall(r'"(https://hooks\.example\.com/in/\w+)"', created)
+    reader.run("relay sources test code")
+    application.expect("/github ping")
+    other = "relay sources create other --provider stripe --secret-file - --forward-to http://127.0.0.1:3000/other"
+    reader.run(f"{other} <<< {SECRETS['stripe']}")
     application.failures = [404, 400, 500]
     assert reader.send("stripe", payments, "evt_1") == 200
     application.expect("/stripe evt_1")
 
-    listener = reader.start()
+    listener = reader.start(block(GUIDE, "relay listen").text)
     listener.wait_for(lambda line: line.get("status") == 200, START_SECONDS, "forwards the stored event")
     listener.signal(signal.SIGINT)
     listener.wait()
     application.expect("/stripe evt_1")
 
-    reader.run()
-    reader.run()
+    reader.run(block(GUIDE, "relay events resend").text)
     application.expect("/stripe evt_1")
 
     reader.run("relay sources update code --secret-file - <<< mistyped")
     assert [reader.send("github", code, "one"), reader.send("github", code, "two", "forged")] == [401, 401]
-    reader.run()
+    reader.run(f"relay sources update code --secret-file - <<< {SECRETS['github']}")
     application.expect("/github issues")
-    assert len(reader.blocks) == PRODUCTION_BLOCKS
 
 
 @pytest.mark.slow
 @pytest.mark.requires_tool("curl", "git")
 async def test_production_steps_behind_caddy(embedded_installation, application, tmp_path_factory):
-    allow_handlers, create_sources, install_timer = shell_blocks(PAGE)[-PRODUCTION_BLOCKS:]
+    allow_handlers = block(PAGE, "echo RELAY_EGRESS_ALLOW_HOSTS").text
+    install_timer = block(GUIDE, "systemctl enable").text
     clone = create_repository(tmp_path_factory.mktemp("repository"))
     handlers = f"127.0.0.1:{application.server.port}"
     async with new_machine(embedded_installation, clone) as machine:
@@ -192,8 +184,8 @@ async def test_production_steps_behind_caddy(embedded_installation, application,
 
         machine.replacements["127.0.0.1:3000"] = handlers
         await machine.run(allow_handlers)
-        await machine.run(f"GITHUB_WEBHOOK_SECRET={vendor_secret('github')} STRIPE_WEBHOOK_SECRET={SECRETS['stripe']}")
-        code, payments = re.findall(r'"(https://[\d.:]+/in/\w+)"', await machine.run(create_sources))
+        created = await machine.run(create_sources(vendor_secret("github")))
+        payments, code = re.findall(r'"(https://[\d.:]+/in/\w+)"', created)
         async with machine.client(OUTSIDER) as vendor:
             request = signed_request("stripe", payments, event_id="evt_1")
             assert (await vendor.post(payments, content=request.body, headers=request.headers)).status_code == 200
