@@ -119,6 +119,10 @@ class Reader:
             "RELAY_BIND": self._localize("127.0.0.1:8080"),
             "RELAY_METRICS_BIND": self._localize("127.0.0.1:9091"),
             "RELAY_TESTKIT_BIND": self._localize("127.0.0.1:9099"),
+            # The consumers of examples/services.
+            "LEDGER_PORT": self._ports["9001"],
+            "ANALYTICS_PORT": self._ports["9002"],
+            "EMAIL_PORT": self._ports["9003"],
         }
         self._server = None
         self._shell = self._last_terminal = Terminal(directory, self._environment)

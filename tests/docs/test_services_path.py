@@ -1,0 +1,34 @@
+"""The path between services shows the code's defaults, and quotes its example's files."""
+
+from textwrap import indent
+
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.endpoints.config import DeliveryOptions
+from relay.settings import read
+from scripts.docs.retry_table import retry_delays
+from tests.docs.tree import ROOT
+from tests.support.doc_blocks import block
+
+PAGE = "docs/tutorials/between-services.md"
+EXAMPLE = ROOT / "examples/services"
+
+
+def test_defaults_are_those_of_the_code():
+    table = (ROOT / PAGE).read_text().partition("| Behavior | Default |\n|---|---|\n")[2].partition("\n\n")[0]
+    documented = dict(line.strip("| ").split(" | ") for line in table.splitlines())
+    settings, delays = read({}), retry_delays(DEFAULT)
+
+    assert documented == {
+        "Relay recognizes a repeated event ID": f"For {settings.idempotency_retention_secs / 3600:g} hours",
+        "Time to respond": f"{settings.read_timeout_secs:g} seconds",
+        "Retries": f"{len(delays) + 1} attempts in about {sum(delays) / 60:.0f} minutes",
+        "Without an ack, Relay sends again": f"After {settings.receipt_deadline_secs / 60:g} minutes",
+        "Rate limit": f"{DeliveryOptions().rate_per_second:g} requests per second",
+        "Relay keeps a closed receipt": f"For {settings.retain_delivered_days} days",
+    }
+
+
+def test_page_quotes_the_examples_files():
+    assert block(PAGE, "schemas:").text == (EXAMPLE / "relay.yaml").read_text().strip()
+    assert indent(block(PAGE, "tls.load_cert_chain").text, " " * 4) in (EXAMPLE / "billing_api.py").read_text()
+    assert indent(block(PAGE, "relay.receipts.ack").text, " " * 12) in (EXAMPLE / "consumer.py").read_text()
