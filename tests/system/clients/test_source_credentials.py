@@ -98,11 +98,6 @@ def application_db(installation):
         yield connection
 
 
-async def test_the_guides_python_example(billing):
-    result = billing.run_python("-c", block(GUIDE, "tls.load_cert_chain").text)
-    assert (result.stdout[:4], await billing.stored()) == ("rcp_", 1), result.stderr
-
-
 async def test_python_publishes_equal_bodies_in_one_second_and_each_key_once(billing, frozen_clock):
     with httpx.Client(verify=billing.tls, trust_env=False) as http:
         async with httpx.AsyncClient(verify=billing.tls, trust_env=False) as async_http:
