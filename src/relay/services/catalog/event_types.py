@@ -327,12 +327,19 @@ async def get_event_type(ctx: Context, name: str, channels: Collection[str] = ()
 @query(portal=True)
 async def list_event_types(ctx: Context, params: PageQuery, channels: Collection[str] = ()) -> EventTypePage:
     """Return the types as an endpoint with `channels` gets them."""
+    rows, cursor = await read_visible_page(ctx, params, channels)
+    return EventTypePage(data=await _show(ctx, await for_caller(ctx, rows), channels), next_cursor=cursor)
+
+
+async def read_visible_page(
+    ctx: Context, params: PageQuery, channels: Collection[str]
+) -> tuple[list[EventType], str | None]:
+    """Return a page of the caller's types, and the next cursor. Their schemas can still name hidden types."""
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
     rows = await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=params.limit + 1)
     types, cursor = _LISTING.page(rows, params.limit, lambda row: row.type)
-    visible = await for_caller(ctx, [row for row in types if ctx.may_see(row.entry.feature_flags)])
-    visible = await without_other_versions(ctx, visible, channels)
-    return EventTypePage(data=await _show(ctx, visible, channels), next_cursor=cursor)
+    visible = [row for row in types if ctx.may_see(row.entry.feature_flags)]
+    return await without_other_versions(ctx, visible, channels), cursor
 
 
 @query()
@@ -355,14 +362,6 @@ async def find_event_type(ctx: Context, name: str) -> EventType | None:
         return None
     (shown,) = await for_caller(ctx, [found])
     return shown
-
-
-def may_send_other_version(types: Sequence[EventTypeShown], channels: Collection[str]) -> bool:
-    """Return whether a type that was read for `channels` has an example that none of them documents."""
-    if not channels:
-        return False
-    with_example = [each for each in types if each.example is not None]
-    return any(each.stored.channel is None for each in with_example)
 
 
 def check_name(name: str) -> None:

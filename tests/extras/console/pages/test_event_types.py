@@ -1,5 +1,10 @@
 """Test the event catalog page, and the endpoint pages that use a tenant's catalog and defaults."""
 
+from unittest.mock import Mock
+
+import pytest
+
+from relay.store.catalog import event_types
 from tests.gateway.api.harness import ENDPOINTS, URL
 
 CATALOG = "/console/settings/event-types"
@@ -78,3 +83,12 @@ async def test_enforced_version_gives_the_fields_and_does_not_count_as_an_entry(
     page = await browser.get(CATALOG)
     assert ("data-fields" in page.markup, "7531" in page.text) == (True, True)
     assert (await browser.post(CATALOG, {"type": "a", "description": "New", "is_new": "yes"})).status == 303
+
+
+@pytest.mark.parametrize("path", ["events", "endpoints/new"])
+async def test_type_picker_assembles_no_example(harness, monkeypatch, path):
+    schema = {"properties": {"total": {"examples": [5]}}}
+    await harness.relay.send("PUT", "/v1/event-types/order.shipped", {"payload_schema": schema})
+    monkeypatch.setattr(event_types, "describe", describe := Mock(wraps=event_types.describe))
+    assert "order.shipped" in (await harness.browser().get(f"/console/{path}")).markup
+    assert describe.call_count == 0
