@@ -6,6 +6,7 @@ read filters them.
 
 import asyncio
 import hashlib
+import threading
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
@@ -23,6 +24,8 @@ from relay.store.catalog.event_types import CatalogEntry, CatalogRow, EventType,
 
 _PAGE_SIZE = 100
 _MAX_CACHED_SHAPES = 50_000
+_MAX_CACHED_BYTES = 8 * 1024 * 1024
+_BYTES_PER_ENTRY = 250
 
 _shapes: dict[bytes, int | None] = {}
 """The shape of each schema by its digest, so that a read does not parse the whole catalog again."""
@@ -30,14 +33,45 @@ _shapes: dict[bytes, int | None] = {}
 _decode_members = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 
 
+class FilteredSchemas:
+    """A cache of filtered schemas, which threads share. It drops the oldest ones to stay within `max_bytes`."""
+
+    def __init__(self, max_bytes: int) -> None:
+        self._free_bytes = max_bytes
+        self._schemas: dict[bytes, bytes] = {}
+        self._lock = threading.Lock()
+
+    def get(self, key: bytes) -> bytes | None:
+        return self._schemas.get(key)
+
+    def add(self, key: bytes, schema: bytes) -> None:
+        with self._lock:
+            if key in self._schemas:
+                return
+            self._schemas[key] = schema
+            self._free_bytes -= len(schema) + _BYTES_PER_ENTRY
+            while self._free_bytes < 0:
+                oldest = self._schemas.pop(next(iter(self._schemas)))
+                self._free_bytes += len(oldest) + _BYTES_PER_ENTRY
+
+
+_filtered = FilteredSchemas(_MAX_CACHED_BYTES)
+"""A key is the digest of everything that its result depends on, so no change to a catalog makes an entry stale."""
+
+
 @dataclass(frozen=True, slots=True)
 class SchemaFilter:
-    """The filter for one reader. `hidden` is None if the reader sees every type."""
+    """The filter for one reader. `hidden` is None if the reader sees every type, and `digest` identifies it."""
 
     hidden: FlaggedNames | None
+    digest: bytes = b""
+
+    @classmethod
+    def of(cls, hidden: FlaggedNames) -> SchemaFilter:
+        return cls(hidden, hashlib.sha256(msgspec.json.encode(hidden, order="deterministic")).digest())
 
     async def schema(self, text: bytes) -> bytes:
-        return await asyncio.to_thread(filter_schema, text, self.hidden)
+        return await asyncio.to_thread(self._filter, text)
 
     async def rows[Row: (EventType, CatalogRow)](self, rows: Sequence[Row]) -> list[Row]:
         return await asyncio.to_thread(lambda: [self._row(row) for row in rows])
@@ -46,7 +80,7 @@ class SchemaFilter:
         entry = self._entry(row.entry)
         if isinstance(row, CatalogRow):
             return replace(row, entry=entry)
-        enforced = row.enforced_schema and filter_schema(row.enforced_schema, self.hidden)
+        enforced = row.enforced_schema and self._filter(row.enforced_schema)
         return replace(row, entry=entry, enforced_schema=enforced)
 
     def _entry(self, entry: CatalogEntry) -> CatalogEntry:
@@ -62,7 +96,17 @@ class SchemaFilter:
         return entry
 
     def _raw(self, schema: msgspec.Raw) -> msgspec.Raw:
-        return msgspec.Raw(filter_schema(bytes(schema), self.hidden))
+        return msgspec.Raw(self._filter(bytes(schema)))
+
+    def _filter(self, text: bytes) -> bytes:
+        if self.hidden is None:
+            return filter_schema(text, None)
+        key = hashlib.sha256(self.digest + text).digest()
+        filtered = _filtered.get(key)
+        if filtered is None:
+            filtered = filter_schema(text, self.hidden)
+            _filtered.add(key, filtered)
+        return filtered
 
 
 async def load_filter(ctx: Context, reader_flags: Sequence[str] | None) -> SchemaFilter:
@@ -82,7 +126,7 @@ async def load_filter(ctx: Context, reader_flags: Sequence[str] | None) -> Schem
             missing_flags[row.type] = flags if is_hidden else ()
             (hidden_shapes if is_hidden else visible_shapes).update(shapes)
     # A model that a visible type also has is no secret.
-    return SchemaFilter(FlaggedNames(missing_flags, (), hidden_shapes - visible_shapes, drops_unreadable=True))
+    return SchemaFilter.of(FlaggedNames(missing_flags, (), hidden_shapes - visible_shapes, drops_unreadable=True))
 
 
 async def for_caller[Row: (EventType, CatalogRow)](ctx: Context, rows: Sequence[Row]) -> list[Row]:
