@@ -32,8 +32,8 @@ order by d.id;
 
 -- name: may_receive
 -- parameters: tenant, endpoint, receipt
--- index: endpoints_pkey or endpoints_every_name
-select may_receive(e.id, $receipt::uuid) from endpoints e where e.tenant = $tenant and e.id = $endpoint;
+-- index: endpoints_pkey
+select may_receive(e.id, $receipt::uuid) from endpoints e where e.id = $endpoint and (e.tenant = $tenant) is true;
 
 -- name: skipping_endpoints
 -- parameters: tenant, endpoints uuid[]

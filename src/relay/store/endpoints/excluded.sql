@@ -82,7 +82,7 @@ limit $limit;
 
 -- name: start_cancellation
 -- parameters: tenant, id, reason
--- index: endpoints_page
+-- index: endpoints_pkey
 -- The revision stays, because this is part of one change.
 update endpoints e
 set canceling_after = '00000000-0000-0000-0000-000000000000',
@@ -90,7 +90,7 @@ set canceling_after = '00000000-0000-0000-0000-000000000000',
     status = case when e.status = 'active' then 'paused' else e.status end,
     status_cause = case when e.status = 'active' then 'canceling' else e.status_cause end,
     status_reason = case when e.status = 'active' then $reason else e.status_reason end
-where e.tenant = $tenant and e.id = $id and e.removed_at is null;
+where e.id = $id and (e.tenant = $tenant and e.removed_at is null) is true;
 
 -- name: read_cancellation
 -- parameters: endpoint, settle_seconds

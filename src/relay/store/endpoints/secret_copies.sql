@@ -1,5 +1,5 @@
 -- Endpoints whose signing secret is also a vendor source's. See secret_copies.py.
--- Idioms (docs/internals/sql.md): unmerged query.
+-- Idioms (docs/internals/sql.md): unmerged query, hidden filter.
 
 -- name: list_vendor_tenants
 -- parameters: after_source_id, limit
@@ -26,7 +26,7 @@ order by e.id desc limit $limit;
 
 -- name: get_endpoint_secrets
 -- parameters: tenant, id
--- index: endpoints_page, secrets_pkey
+-- index: endpoints_pkey, secrets_pkey
 -- Return an endpoint's encrypted secret, and its previous one during an overlap.
 select s.id = e.secret_id as is_current, s.ciphertext, s.copied_from, s.is_customers
 from endpoints e
@@ -34,7 +34,7 @@ cross join lateral (
     select * from secrets s0
     where s0.id = any (array[e.secret_id, case when e.previous_secret_expires_at > now() then e.previous_secret_id end]) offset 0
 ) s
-where e.tenant = $1 and e.id = $2 and e.removed_at is null;
+where e.id = $2 and (e.tenant = $1 and e.removed_at is null) is true;
 
 -- name: mark_secret_copy
 -- parameters: secret_id, source, is_customers

@@ -1,15 +1,15 @@
 -- Endpoints, their statistics and their replays, as the Svix-compatible API reads them.
--- Idioms (docs/internals/sql.md): unmerged query, range match, index match, index order, split scan.
+-- Idioms (docs/internals/sql.md): unmerged query, range match, index match, index order, split scan, hidden filter.
 
 -- name: find_endpoint
 -- parameters: tenant, uid_or_svix_id, id
--- index: endpoints_svix_id, endpoints_uid, endpoints_page or endpoints_pkey
+-- index: endpoints_svix_id, endpoints_uid, endpoints_pkey
 -- Return the tenant's endpoint with this Svix ID, ID or uid.
 select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $tenant and e.svix_id = $uid_or_svix_id and coalesce(e.removed_at, 'infinity') = 'infinity'
 union all
 select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
-where e.tenant = $tenant and e.id = $id and e.removed_at is null
+where e.id = $id and (e.tenant = $tenant and e.removed_at is null) is true
 union all
 select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $tenant and e.uid = $uid_or_svix_id and e.removed_at is null

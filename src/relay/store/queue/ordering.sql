@@ -1,5 +1,5 @@
 -- Ordered delivery. Ordered deliveries are parked, and advance_order_keys makes them due one at a time for each key.
--- Idioms (docs/internals/sql.md): unmerged query, index order.
+-- Idioms (docs/internals/sql.md): unmerged query, index order, hidden filter.
 
 -- name: release_ordered
 -- parameters: batch integer, first tenant
@@ -15,9 +15,9 @@ from advance_order_keys($1, $2) r;
 
 -- name: add_order_change
 -- parameters: tenant, endpoint, keeps_retries boolean
--- index: endpoints_page or endpoints_pkey
+-- index: endpoints_pkey
 insert into order_changes (tenant, endpoint_id, keeps_retries)
-select e.tenant, e.id, $keeps_retries::boolean from endpoints e where e.tenant = $tenant and e.id = $endpoint;
+select e.tenant, e.id, $keeps_retries::boolean from endpoints e where e.id = $endpoint and (e.tenant = $tenant) is true;
 
 -- name: apply_order_change
 -- parameters: endpoint, batch integer

@@ -1,11 +1,11 @@
 -- Replay jobs as users see them.
--- Idioms (docs/internals/sql.md): unmerged query, range match, late bound, index order.
+-- Idioms (docs/internals/sql.md): unmerged query, range match, late bound, index order, hidden filter.
 
 -- name: lock_replayed_endpoint
 -- parameters: tenant, endpoint
--- index: endpoints_page or endpoints_pkey
+-- index: endpoints_pkey
 -- Serialize the creation of an endpoint's replays.
-select e.name from endpoints e where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
+select e.name from endpoints e where e.id = $2 and (e.tenant = $1 and e.removed_at is null) is true for no key update;
 
 -- name: insert_replay
 -- parameters: tenant, endpoint, id, mode, types, since, until, dry_run, as_listed, is_restricted, from_id, before_id

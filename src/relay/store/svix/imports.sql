@@ -1,5 +1,5 @@
 -- Import records. Saving one moves the item's creation time back to the original's, and is not a change of the item.
--- Idioms (docs/internals/sql.md): index match.
+-- Idioms (docs/internals/sql.md): index match, hidden filter.
 
 -- name: list_imported_event_types
 -- parameters: organization, after_type, limit
@@ -49,9 +49,9 @@ returning true;
 
 -- name: record_imported_endpoints
 -- parameters: tenant, id, changes as JSON, created_at or null
--- index: endpoints_page
+-- index: endpoints_pkey
 update endpoints e
 set svix_import = merge_import_record(e.svix_import, $changes::text::jsonb, e.created_at, e.updated_at),
     created_at = least(e.created_at, $created_at)
-where e.tenant = $tenant and e.id = $id and e.removed_at is null
+where e.id = $id and (e.tenant = $tenant and e.removed_at is null) is true
 returning true;

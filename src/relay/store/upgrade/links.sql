@@ -1,5 +1,5 @@
 -- Endpoints that have not been checked for a link to a source. See links.py.
--- Idioms (docs/internals/sql.md): batch lookup, unmerged query.
+-- Idioms (docs/internals/sql.md): batch lookup, unmerged query, hidden filter.
 
 -- name: list_link_checks
 -- parameters: after_id, limit
@@ -31,7 +31,7 @@ update endpoints e set is_link_checked = true where e.id = $1;
 
 -- name: set_checked_link
 -- parameters: tenant, id, source, sign_as_vendor, new_filter or null
--- index: endpoints_page
+-- index: endpoints_pkey
 -- Store the source that the check found for an endpoint. The revision rises only with a new link or filter.
 -- If this turns on `sign_as_vendor`, `omits_vendor_query` keeps the vendor's query string off the URL, as before.
 -- An endpoint that already signs as its vendor keeps its value.
@@ -42,4 +42,4 @@ set source = $source, sign_as_vendor = $sign_as_vendor, filter = coalesce($new_f
     omits_vendor_query = $sign_as_vendor and (e.omits_vendor_query or not e.sign_as_vendor),
     revision = e.revision + ((e.source, e.sign_as_vendor) is distinct from ($source::text, $sign_as_vendor::boolean)
                              or $new_filter is not null)::integer
-where e.tenant = $tenant and e.id = $id and e.removed_at is null;
+where e.id = $id and (e.tenant = $tenant and e.removed_at is null) is true;
