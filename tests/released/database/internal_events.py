@@ -20,7 +20,7 @@ class InternalEvents:
         """The recorded receipts show who sent each ack."""
         scenario, name = self.scenario, "own-acks"
         scenario.endpoint(name, "entry.booked", TENANT, ack="explicit")
-        key = {"name": name, "scopes": ["consume"], "endpoint": name}
+        key = {"name": name, "scopes": ["consume"], "endpoint": scenario.endpoints[name]["id"]}
         own_key = bearer(scenario.call("POST", "/v1/keys", key, TENANT)["secret"])
         for_ack = {"consumer": name}
         for headers, ack in ((own_key, for_ack), (TENANT, for_ack), (TENANT, for_ack | {"manual": True})):
