@@ -9,6 +9,7 @@ import argparse
 import base64
 import hmac
 import os
+import sys
 import time
 from email.message import Message
 from http import HTTPStatus
@@ -66,7 +67,12 @@ def main() -> None:
         key = b""
     if not key:
         parser.error("Set WEBHOOK_SECRET to the endpoint's signing secret, which starts with whsec_.")
-    with ThreadingHTTPServer(("127.0.0.1", arguments.port), make_handler(key, arguments.status)) as server:
+    port = arguments.port
+    try:
+        server = ThreadingHTTPServer(("127.0.0.1", port), make_handler(key, arguments.status))
+    except OSError as error:
+        sys.exit(f"Cannot use port {port}: {error.strerror}. Stop the program that has it, or pass another --port.")
+    with server:
         print(f"Listening on http://127.0.0.1:{server.server_port}", flush=True)
         server.serve_forever()
 

@@ -8,11 +8,13 @@ Usage: STRIPE_WEBHOOK_SECRET=<the signing secret> python3 stripe_handler.py --po
 import argparse
 import hmac
 import os
+import sys
 import time
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 TOLERANCE_SECONDS = 300
+MAX_BODY_BYTES = 25 * 1024 * 1024
 
 
 def verify(secret: str, header: str, body: bytes) -> bool:
@@ -25,8 +27,14 @@ def verify(secret: str, header: str, body: bytes) -> bool:
 
 def make_handler(secret: str) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
+        timeout = 30
+
         def do_POST(self) -> None:
-            body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+            length = self.headers.get("Content-Length", "0")
+            if not length.isdecimal() or int(length) > MAX_BODY_BYTES:
+                self.send_error(HTTPStatus.BAD_REQUEST, "Content-Length is invalid or too large")
+                return
+            body = self.rfile.read(int(length))
             if verify(secret, self.headers.get("Stripe-Signature", ""), body):
                 # An event can arrive twice. In production, store its `id` in the same transaction as the work.
                 print(f"Verified: POST {self.path}\n{self.headers}{body.decode(errors='replace')}", flush=True)
@@ -45,7 +53,11 @@ def main() -> None:
     secret = os.environ.get("STRIPE_WEBHOOK_SECRET")
     if not secret:
         parser.error("STRIPE_WEBHOOK_SECRET is not set. Set it to the webhook's signing secret.")
-    with ThreadingHTTPServer(("127.0.0.1", port), make_handler(secret)) as server:
+    try:
+        server = ThreadingHTTPServer(("127.0.0.1", port), make_handler(secret))
+    except OSError as error:
+        sys.exit(f"Cannot use port {port}: {error.strerror}. Stop the program that has it, or pass another --port.")
+    with server:
         print(f"Listening on http://127.0.0.1:{server.server_port}", flush=True)
         server.serve_forever()
 

@@ -1,4 +1,8 @@
-"""A service that verifies each event's signature, does its work, and then acknowledges the event with its own key."""
+"""A service that verifies each event's signature, does its work, and then acknowledges the event with its own key.
+
+If the work or the ack fails, Relay sends the event again after the ack's deadline. This server handles one request at a
+time, so a real service with slow work should do it in a background job, and send the ack from there.
+"""
 
 import argparse
 import os
@@ -19,11 +23,11 @@ def make_handler(name: str, *, show_headers: bool) -> type[BaseHTTPRequestHandle
         timeout = 30
 
         def do_POST(self) -> None:
-            length = int(self.headers.get("Content-Length", "0"))
-            if not 0 <= length <= MAX_BODY_BYTES:
-                self.respond(413)
+            length = self.headers.get("Content-Length", "0")
+            if not length.isdecimal() or int(length) > MAX_BODY_BYTES:
+                self.respond(400)
                 return
-            body = self.rfile.read(length)
+            body = self.rfile.read(int(length))
             try:
                 verify(body, self.headers, SECRET, profile="standard")
             except InvalidSignature:

@@ -61,6 +61,7 @@ publish() {
 }
 
 mkdir -p .relay-services
+chmod 700 .relay-services # It holds secrets, including those that you add by hand.
 [ -s .relay-services/admin-key ] || save .relay-services/admin-key "rlk_$(openssl rand -hex 32)"
 example=$PWD/examples/services
 source "$example/env.sh"

@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+import socket
 import subprocess
 import sys
 from contextlib import asynccontextmanager
@@ -105,6 +106,24 @@ async def test_the_customers_receiver_rejects_a_wrong_signature(running):
         await wait_for_attempts(running, [401])
 
         assert PAYLOAD not in await stop()
+
+
+@pytest.mark.parametrize("program", ["customer_receiver.py", "stripe_handler.py"])
+def test_a_receiver_reports_a_port_that_is_in_use(program):
+    secret = "whsec_" + "A" * 32
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        port = taken.getsockname()[1]
+        result = subprocess.run(
+            [sys.executable, ROOT / "examples" / program, f"--port={port}"],
+            env={"WEBHOOK_SECRET": secret, "STRIPE_WEBHOOK_SECRET": secret},
+            capture_output=True,
+            text=True,
+            timeout=WAIT_SECONDS,
+            check=False,
+        )
+
+    assert result.returncode == 1
+    assert result.stderr.startswith(f"Cannot use port {port}")
 
 
 def test_the_producer_gets_the_same_receipt_when_it_retries(running):
