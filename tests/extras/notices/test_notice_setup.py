@@ -228,6 +228,7 @@ async def test_doctor_warns_while_a_tenant_with_endpoints_has_no_recipient(harne
     assert await found() == [None, None]
     await harness.create()
     assert await found() == ["warning", "warning"]
+    assert any("acct_default" in each.text for each in await local_doctor(harness.database) if each.check == "notices")
     await add(harness, EMAIL)
     await harness.credentials.tenant("acct_other", kind=TenantKind.ORGANIZATION)
     assert await found() == [None, None]

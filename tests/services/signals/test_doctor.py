@@ -147,6 +147,13 @@ async def test_hung_gateway_is_one_fault():
     assert levels(await deliveries.diagnose_deliveries(hung)) == {"api": "fault"}
 
 
+async def test_all_clear_for_an_organization_points_to_its_customers_endpoints(harness, organization, transport):
+    organization.act_in("ada")
+    await harness.create(name="shop")
+    for found in (await doctor(transport, organization.secret), await local_doctor(harness.database)):
+        assert "relay endpoints list --tenant '*'" in text_of(found, "endpoints")
+
+
 async def test_customers_endpoint_is_reported_as_soon_as_it_is_disabled(harness, organization, transport):
     organization.act_in("ada")
     await harness.create(url="https://ada.example.com/notices", event_types=["relay.notice"])

@@ -21,11 +21,6 @@ CHECK = "notices"
 
 _SECONDS = 3.0
 _MAX_ERRORS = 5
-_NOBODY = warning(
-    CHECK,
-    "Nobody would be notified of a failure. With an operator's key, run `relay notices add TARGET` with a Slack or "
-    "Discord webhook URL, or with an email address if RELAY_SMTP_URL is set.",
-)
 
 
 async def diagnose_notices(api: Documents, by_tenant: Mapping[str | None, SignalsShown]) -> Findings:
@@ -38,11 +33,20 @@ async def diagnose_notices(api: Documents, by_tenant: Mapping[str | None, Signal
             if NOBODY_REACHED in warnings:
                 return (_unreached(tenant),)
             if NOBODY_NOTIFIED in warnings and (is_organization(signals) or await api.has_endpoints(tenant)):
-                return (_NOBODY,)
+                return (_without_recipient(tenant),)
             checked += 1
     except CommandFailed as error:
         return (warning(CHECK, f"{NOT_CHECKED}. {error}"),)
     return () if checked == len(by_tenant) else (skipped(CHECK, f"Only {checked} tenants were checked."),)
+
+
+def _without_recipient(tenant: str | None) -> Finding:
+    whose = "your tenant" if tenant is None else f"the tenant {tenant}"
+    return warning(
+        CHECK,
+        f"No recipient gets notices about the problems of {whose}. With an operator's key, run `relay notices add "
+        "TARGET` with a Slack or Discord webhook URL, or with an email address if RELAY_SMTP_URL is set.",
+    )
 
 
 def _unreached(tenant: str | None) -> Finding:

@@ -13,6 +13,7 @@ from relay.domain.endpoints.status import EndpointStatus
 from relay.domain.notices.notice import Kind
 from relay.domain.notices.summary import Severity
 from relay.operations.doctor import backlog
+from relay.operations.doctor.customers import is_organization
 from relay.operations.doctor.findings import MAX_LISTED, MAX_NAMED, Finding, Findings, Subject, ok, warning
 
 if TYPE_CHECKING:
@@ -20,6 +21,10 @@ if TYPE_CHECKING:
 
 
 CHECK = "problems"
+
+_ALL_ARE_OK = "None has an open problem"
+# A customer's failing endpoint is not one of its organization's open problems.
+_OWN_ARE_OK = "None of your own has an open problem. For your customers', see `relay endpoints list --tenant '*'`"
 
 # The name of the check under which each kind of problem is reported.
 _CHECKS: dict[str, str] = {
@@ -52,7 +57,7 @@ def problem_findings(signals: Sequence[SignalsShown]) -> Findings:
     if len(findings) > MAX_LISTED or not is_complete:
         return (*findings[:MAX_LISTED], warning(CHECK, "There may be more problems. Fix these, then check again."))
     if not any((problem["subject_id"] or "").startswith(ids.ENDPOINT) for problem in problems):
-        findings.append(ok("endpoints", "None has an open problem"))
+        findings.append(ok("endpoints", _OWN_ARE_OK if any(map(is_organization, signals)) else _ALL_ARE_OK))
     return tuple(findings)
 
 
