@@ -63,13 +63,16 @@ def api_command(  # noqa: PLR0913 - optional parts of a declaration
     return decorate
 
 
-def remove(relay: ApiClient, streams: Streams, path: str, done: str, **identity: str) -> None:
+def remove(
+    relay: ApiClient, streams: Streams, path: str, done: str, shown: Sequence[str] = (), /, **identity: str
+) -> None:
     """Delete the resource at `path`. `done` is a clause such as "the key was revoked", whose last word is printed.
 
     The JSON result has that word and the `identity`, as in `{"id": "key_1", "revoked": true}`.
+    The server's warnings come before it, except those that the user was `shown` in a question.
     """
     response = relay.send("DELETE", path, content=b"", headers={})
     streams.mark_done(done)
+    streams.warn(*(warning for warning in response.headers.get_list("relay-warning") if warning not in shown))
     outcome = done.rpartition(" ")[2]
     streams.result({**identity, outcome: True}, outcome)
-    streams.warn(*response.headers.get_list("relay-warning"))

@@ -5,7 +5,7 @@ needs --yes for a deletion, and for a shorter retention that erases stored data.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from relay.api_client import ApiClient
 from relay.cli.input.stdin import confirm_unless, is_interactive
@@ -15,6 +15,13 @@ from relay.wording.kept_requests import NONE_KEPT
 
 if TYPE_CHECKING:
     from relay.api_responses import StakeShown, StakesShown
+
+
+class Shown(NamedTuple):
+    """The texts of the stakes in a deletion's question, and the version of the kept requests that they counted."""
+
+    texts: Sequence[str] = ()
+    kept_version: str | None = None
 
 
 def fetch_stakes(
@@ -44,13 +51,14 @@ def confirm_edit(stakes: Sequence[StakeShown], question: str) -> None:
         confirm_stakes(stakes, question)
 
 
-def confirm_deletion(relay: ApiClient, operation: str, target: str, question: str, *, yes: bool) -> str | None:
-    """Ask unless --yes was given. Return the version of the kept requests that the question showed, if it asked."""
+def confirm_deletion(relay: ApiClient, operation: str, target: str, question: str, *, yes: bool) -> Shown:
+    """Ask unless --yes was given. Return the stakes that the question showed."""
     if yes:
-        return None
+        return Shown()
     stakes = fetch_stakes(relay, operation, target)["stakes"]
     confirm_stakes(stakes, question)
-    return next((stake["version"] for stake in stakes if stake["code"] == "destroyed"), NONE_KEPT)
+    kept_version = next((stake["version"] for stake in stakes if stake["code"] == "destroyed"), NONE_KEPT)
+    return Shown([stake["text"] for stake in stakes], kept_version)
 
 
 def up_to(path: str, kept_version: str | None) -> str:

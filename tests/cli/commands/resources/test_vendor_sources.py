@@ -209,7 +209,11 @@ async def test_rejections_are_listed_retried_and_discarded(shell):
 
     await eventually(last_rejection, 60, "the source shows its rejection")
     assert "sources rejections typo" in run_on_terminal(shell, "sources", "show", "typo")
-    sources(shell, "rejections typo --discard --yes")
+    question, _, result = run_on_terminal(shell, "sources", "rejections", "typo", "--discard", typed=b"y\n").partition(
+        "[y/N]"
+    )
+    assert "1 rejected request" in question
+    assert ("discarded" in result, "Warning" in result) == (True, False)
     assert "sources rejections typo" not in run_on_terminal(shell, "sources", "show", "typo")
     assert sources(shell, "rejections typo") == {"data": [], "not_kept": None}
 
