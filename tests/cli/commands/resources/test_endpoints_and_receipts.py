@@ -204,7 +204,9 @@ def test_empty_redrive_explains_why(relay: Service, shell: Shell) -> None:
     shell.run_json("endpoints", "create", receiver_url(relay, "/ok"), "--name", "taker", "--type", "why.acked")
     acked = shell.run_json("send", "why.acked")["receipt_id"]
     shell.run("events", "show", acked, "--watch")
-    assert redrive_stderr(acked) == f"relay: taker: {skip_reason('delivered')}\n"
+    reason, hint = redrive_stderr(acked).splitlines()
+    assert reason == f"relay: taker: {skip_reason('delivered')}"
+    assert "delivery ID" in hint
     shell.run_json("endpoints", "create", receiver_url(relay, "/ok"), "--name", "bystander", "--type", "why.other")
     assert "bystander" in redrive_stderr(acked, "--consumer", "bystander")
     assert "why.unmatched" in redrive_stderr(shell.run_json("send", "why.unmatched")["receipt_id"])
