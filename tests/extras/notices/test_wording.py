@@ -167,9 +167,10 @@ def test_backlog_names_its_limit():
 
 
 @pytest.mark.parametrize("dead", [0, 1])
-def test_recovery_is_advised_only_if_there_are_dead_letters(dead):
+def test_recovery_is_the_command_only_if_there_are_dead_letters(dead):
     notice = write(TEAM, Kind.ENDPOINT_FAILING, WatchedEndpoint(uuid4(), "shop"), affected=Affected(5, dead))
-    assert ("relay recover" in notice.text) == bool(dead)
+    assert ("  relay recover --endpoint" in notice.text) == bool(dead)
+    assert "relay recover" in notice.text  # It also skips the wait of a backlog.
 
 
 @pytest.mark.parametrize("stage", Stage)
