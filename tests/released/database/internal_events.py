@@ -51,7 +51,8 @@ class InternalEvents:
         scenario = self.scenario
         scenario.call("PUT", "/v1/tenants/visitor", {"name": "Visitor"}, ORGANIZATION)
         key = scenario.call("POST", "/v1/keys", {"name": "web", "scopes": ["portal"]}, ORGANIZATION)
-        session = scenario.call("POST", "/v1/tenants/visitor/portal-sessions", {}, bearer(key["secret"]))
+        for_a_day = {"expires_in_seconds": 86400}
+        session = scenario.call("POST", "/v1/tenants/visitor/portal-sessions", for_a_day, bearer(key["secret"]))
         read = request("GET", "/v1/endpoints", bearer(session["token"]))
         scenario.check("actions", "session of a key", read, 200)
         revoke = request("DELETE", f"/v1/keys/{key['id']}", scenario.operator | ORGANIZATION)

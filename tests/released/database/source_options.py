@@ -95,7 +95,6 @@ class SourceOptions:
         for each in (github_request(source, "kept", "another-secret"), kept, erased):
             assert send(scenario.client, each).status_code == 401
         scenario.wait_until("three are kept", lambda: scenario.call("GET", path, headers=TENANT)["total"] == 3)
-        scenario.call("PATCH", f"/v1/sources/{source['id']}", {"hmac": GITHUB_HMAC}, TENANT)
 
         # A rejection's time is a deadline, which the restore moves.
         listed = scenario.call("GET", path, headers=TENANT)["data"]
@@ -103,8 +102,9 @@ class SourceOptions:
         scenario.check("actions", "kept rejections", request("GET", path, headers), 200, data=timeless)
         erase = request("POST", "/v1/erasures", headers, b'{"subject": "erased"}')
         scenario.check("actions", "erase a rejection's subject", erase, 202, status="done")
-        retry = request("POST", f"{path}/retry", headers)
-        scenario.check("actions", "retry rejections", retry, 200, accepted=1, rejected=1)
+        correction = request("PATCH", f"/v1/sources/{source['id']}", headers, encode({"hmac": GITHUB_HMAC}))
+        scenario.check("actions", "correct the format, which retries the rejections", correction, 200)
+        scenario.check("actions", "only the forged one stays", request("GET", path, headers), 200, total=1)
         scenario.checks["replayed"]["/kept"] = [kept["body"]]
 
     def _full_source(self):

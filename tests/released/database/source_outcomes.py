@@ -2,7 +2,7 @@
 
 from tests.released.database.calls import request, send
 from tests.released.database.scenario import encode
-from tests.released.database.vendors import GITHUB_HMAC, MISREADS_GITHUB, github_request
+from tests.released.database.vendors import github_request
 
 TENANT = {"Relay-Tenant": "acct_source_outcomes"}
 PATH = "/source-notices"
@@ -44,20 +44,20 @@ class SourceOutcomes:
 
     def _redeliver_rejected_events(self):
         """Leave three kept requests, which would be a problem if Relay forgot which events they carry."""
-        scenario, source = self.scenario, self._source("redelivered", **MISREADS_GITHUB)
+        scenario, source = self.scenario, self._source("redelivered", provider="github")
         path = f"/v1/sources/{source['id']}"
-        events = [github_request(source, event, SECRET) for event in ("create", "fork", "release")]
+        events = ("create", "fork", "release")
         for event in events:
-            assert send(scenario.client, event).status_code == 401
+            assert send(scenario.client, github_request(source, event, "a mistyped secret")).status_code == 401
 
         def are_kept():
             return scenario.call("GET", f"{path}/rejections", headers=TENANT)["total"] == len(events)
 
         scenario.wait_until("the requests are kept", are_kept)
-        scenario.call("PATCH", path, {"hmac": GITHUB_HMAC}, TENANT)
+        # Without the delay, this handler's backlog would be a second problem.
+        scenario.endpoint("late-handler", "*", TENANT, source="redelivered", delay_seconds=86400)
         for event in events:
-            scenario.ingest(event, TENANT)
-        scenario.endpoint("late-handler", "*", TENANT, source="redelivered")
+            scenario.ingest(github_request(source, event, SECRET), TENANT)
         assert are_kept()
 
     def _source(self, name, **fields):

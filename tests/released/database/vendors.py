@@ -65,7 +65,7 @@ MISREADS_GITHUB = {
     "type_from": "header:X-GitHub-Event",
     "id_from": "header:X-GitHub-Delivery",
 }
-"""A source that rejects a `github_request` until it gets `GITHUB_HMAC`. Unlike a new secret, that retries nothing."""
+"""A source that rejects a `github_request` until it gets `GITHUB_HMAC`."""
 
 
 def github_request(source, event, secret):
