@@ -20,7 +20,7 @@ def test_defaults_are_those_of_the_code():
 
     assert documented == {
         "Relay recognizes a repeated event ID": f"For {settings.idempotency_retention_secs / 3600:g} hours",
-        "Time to respond": f"{settings.read_timeout_secs:g} seconds",
+        "Time to start a response": f"{settings.read_timeout_secs:g} seconds",
         "Retries": f"{len(delays) + 1} attempts in about {sum(delays) / 60:.0f} minutes",
         "Without an ack, Relay sends again": f"After {settings.receipt_deadline_secs / 60:g} minutes",
         "Rate limit": f"{DeliveryOptions().rate_per_second:g} requests per second",
