@@ -4,14 +4,7 @@ from unittest.mock import ANY
 
 from tests.released.versions import parse_version
 
-BREAKS = {
-    "A publisher's credential": [
-        "openapi: /v1/receipts/{id}/acks POST security bearer(ingest)",
-        "openapi: /v1/receipts/{id}/acks POST security hmac(ingest)*",
-        "openapi: /v1/receipts/{id}/acks POST security mtls(ingest)",
-    ],
-    "`log_lines_dropped` at `debug`": ["logs: event log_lines_dropped level"],
-}
+BREAKS = {}
 """The deliberate breaks of the latest release's interface.
 
 A key is the text that names the break on this version's upgrade page. Without that text, the break fails the test.
