@@ -24,7 +24,9 @@ def test_conflicting_options_are_rejected(shell, arguments):
 
 
 def test_summary_names_the_next_commands(relay, shell):
-    shell.run_json("endpoints", "create", f"{relay.started['receiver']}/ok", "--name", "left-alone", "--type", "left-alone")
+    shell.run_json(
+        "endpoints", "create", f"{relay.started['receiver']}/ok", "--name", "left-alone", "--type", "left-alone"
+    )
     shell.run_json("endpoints", "disable", "left-alone")
     output = run_on_terminal(shell, "recover", "--since", "1h", "--endpoint", "left-alone")
     assert ("relay events list" in output, "relay endpoints list" in output) == (True, True)
