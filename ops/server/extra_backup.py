@@ -11,10 +11,12 @@ from pathlib import Path
 from relay.app.installation import find_installation
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.command_errors import CommandFailed
-from relay.operations.backup.dump import Dump, describe_obstacles, file_errors
-from relay.operations.backup.files import STALL_SECONDS, Headroom
-from relay.operations.backup.programs import configured_program
 from relay.process.errors import CannotRun
+
+try:
+    from relay.operations.backup import dump, files, programs
+except ModuleNotFoundError:  # Until an upgrade succeeds, this runs with 0.13.0. Remove in 0.15.0.
+    from relay.admin.backup import dump, files, programs  # type: ignore[import-not-found, no-redef]  # its old name
 
 
 def write(file: Path) -> None:
@@ -22,14 +24,15 @@ def write(file: Path) -> None:
     installation = find_installation(settings)
     headroom = None
     if installation.volume:
-        headroom = Headroom(settings.data_dir, installation.volume.measure().reserve * 3 // 2)
+        headroom = files.Headroom(settings.data_dir, installation.volume.measure().reserve * 3 // 2)
     warn = partial(print, file=sys.stderr)
-    dump = Dump(installation, warn, configured_program(settings, "pg_dump"), stall_seconds=STALL_SECONDS)
-    with file_errors(file):
+    pg_dump = programs.configured_program(settings, "pg_dump")
+    backup = dump.Dump(installation, warn, pg_dump, stall_seconds=files.STALL_SECONDS)
+    with dump.file_errors(file):
         file.touch(exist_ok=False)
-        obstacles = asyncio.run(dump.to_file(file, headroom))
+        obstacles = asyncio.run(backup.to_file(file, headroom))
     if obstacles:
-        raise CannotRun(f"The backup {describe_obstacles(obstacles)}")
+        raise CannotRun(f"The backup {dump.describe_obstacles(obstacles)}")
 
 
 if __name__ == "__main__":

@@ -68,6 +68,11 @@ class ReleasedCode:
         finally:
             del installation.environment["PYTHONPATH"]
 
+    def load(self, script):
+        """Run a script's imports and definitions with this release."""
+        command = [sys.executable, "-c", f"import runpy; runpy.run_path({str(script)!r})"]
+        subprocess.run(command, env={"PYTHONPATH": self._source}, timeout=TIMEOUT_SECONDS, check=True)
+
     def statements(self):
         """Return the text of the release's SQL statements, by name."""
         program = (
