@@ -141,6 +141,8 @@ class Generation:
     """The same, or earlier if it took over the place of an unfinished generation."""
     confirmed_at: float = NEVER
     """When its re-drive was known to have happened."""
+    resumed_at: float = NEVER
+    """When its endpoint was first resumed while it was unfinished. A resume restarts the waiting retries."""
     unordered_at: float = NEVER
     superseded_at: float = NEVER
     acked_at: float = NEVER

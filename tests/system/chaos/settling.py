@@ -11,7 +11,7 @@ from tests.system.chaos import checks, consumers
 from tests.system.chaos.checks import liveness, outcomes, scheduling
 from tests.system.chaos.model import BLOCKING_REASONS, UNFINISHED
 from tests.system.chaos.responses import RETRY_TOO_LATE
-from tests.system.chaos.timeline import is_after_the_test, wall_clock
+from tests.system.chaos.timeline import NEVER, is_after_the_test, now, wall_clock
 
 _SEQUENCER_WORK = """
     select w.kind from endpoints e join (
@@ -48,6 +48,7 @@ def observe(world, endpoint, rows):
     consumers.read_broker(world, endpoint)
     checks.run((endpoint, rows), outcomes.events_are_routed_once, outcomes.only_operations_stop_endpoints)
     shown = {event: rows[event.id] for event in endpoint.deliveries}
+    _follow_restarted_retries(endpoint, shown)
     checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.exhausted_deliveries_had_their_retries)
     checks.run((endpoint, shown), outcomes.outcomes_are_true)
     checks.run((endpoint, shown), liveness.waits_have_a_cause, liveness.attempts_are_scheduled)
@@ -58,6 +59,16 @@ def observe(world, endpoint, rows):
             endpoint.latest(event).finish(outcomes.outcome_of(row))
             endpoint.latest(event).replaced_by = by_receipt.get(row["replaced_by"])
     return shown
+
+
+def _follow_restarted_retries(endpoint, shown):
+    """A resume's background job can restart a failed delivery once. The timing decides whether it finds one."""
+    for event, row in shown.items():
+        latest = endpoint.latest(event)
+        may_restart = latest.resumed_at != NEVER and latest.outcome is None and latest.attempts
+        if may_restart and row["generation"] == latest.number + 1:
+            restarted = endpoint.queue(event, latest.resumed_at)
+            restarted.is_bulk, restarted.confirmed_at = True, now()
 
 
 def is_postponed(endpoint, event, row):

@@ -193,6 +193,9 @@ def resume(world, endpoint):
     if endpoint.is_skipping:
         settle(world, endpoint)  # Its backlog must become dead letters.
     if endpoint.state.current != "active":
+        for latest in map(endpoint.latest, endpoint.deliveries):
+            if latest.outcome is None:
+                latest.resumed_at = min(latest.resumed_at, now())
         with endpoint.changing_state("active"):
             world.call_endpoint(endpoint, "POST", "/resume")
 
