@@ -23,13 +23,13 @@ DENIED = os.strerror(errno.EACCES)
 HIDES_ERRORS = re.compile(r"exists|lexists|is_file|is_dir|isfile|isdir|F_OK")
 EXEMPT = {
     # These read only Relay's own package.
-    ("admin/ops/__init__.py", "_read_ops_files"),
-    ("admin/ops/__init__.py", "_read_runbooks"),
+    ("operations/ops/__init__.py", "_read_ops_files"),
+    ("operations/ops/__init__.py", "_read_runbooks"),
     ("cli/bundled_client.py", "use_bundled_client"),
     ("cli/bundled_client.py", "copy_client"),
     ("sandbox/javascript/time_zones.py", "_read_directory"),
     # These say nothing of a missing path, and the step that uses the path reports its error.
-    ("admin/ops/__init__.py", "write_ops_files"),
+    ("operations/ops/__init__.py", "write_ops_files"),
     ("app/volume.py", "check_data_directory"),
     ("cli/commands/admin/export_attempts.py", "command"),
     ("cli/main.py", "_is_undecodable"),
