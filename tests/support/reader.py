@@ -17,6 +17,7 @@ import re
 import select
 import signal
 import subprocess
+import tempfile
 import termios
 import threading
 import time
@@ -112,7 +113,7 @@ class Reader:
         self._environment = {
             "PATH": os.environ["PATH"],
             "HOME": str(directory),
-            "TMPDIR": str(directory),
+            "TMPDIR": tempfile.gettempdir(),  # `directory` can be too long for a socket's path.
             "LANG": "C.UTF-8",
             "TERM": "xterm",
             "RELAY_URL": self._localize("http://127.0.0.1:8080"),
