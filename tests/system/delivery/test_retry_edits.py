@@ -24,15 +24,17 @@ def test_every_part_of_retry_has_an_edit():
     assert STRICTER.keys() == RetryRule.model_fields.keys()
 
 
-@pytest.mark.parametrize(("path", "status"), [("/ok", "delivered"), ("/status/408", "dead")])
-async def test_waiting_event_gets_one_more_request(running, receiver, path, status):
+@pytest.mark.parametrize("status", ["delivered", "dead"])
+async def test_waiting_event_gets_one_more_request(running, receiver, status):
+    """The receiver fails until it has the secret. A new URL would not do, because that restarts the retries."""
     edits = STRICTER | {"reset": None}
     with api(running.gateway) as client:
         for name, retry in edits.items():
             if status == "dead" and name in ("base_seconds", "reset"):
                 continue  # These edits leave further attempts.
-            fields = UNLIMITED | {"event_types": [f"{status}.{name}"], "retry": SLOW}
-            endpoint = add_endpoint(running.gateway, receiver.url(f"/status/408/{name}-before"), **fields)
+            fields = UNLIMITED | {"event_types": [f"{status}.{name}"], "retry": SLOW, "retry_on": "any"}
+            path = f"/verify/{name}"
+            endpoint = add_endpoint(running.gateway, receiver.url(path), **fields)
             url = f"/v1/endpoints/{endpoint['id']}"
             client.post("/v1/events", json={"type": f"{status}.{name}"}).raise_for_status()
 
@@ -48,9 +50,10 @@ async def test_waiting_event_gets_one_more_request(running, receiver, path, stat
             for number in range(1, FAILURES):
                 client.post(f"/v1/deliveries/{(await attempt(number))['id']}/send-now").raise_for_status()
             delivery = await attempt(FAILURES)
-            after = f"{path}/{name}-after"
-            client.patch(url, json={"retry": retry, "url": receiver.url(after)}).raise_for_status()
+            if status == "delivered":
+                receiver.trust(endpoint["secret"], name)
+            client.patch(url, json={"retry": retry}).raise_for_status()
             client.post(f"/v1/deliveries/{delivery['id']}/send-now").raise_for_status()
 
             assert (await attempt(FAILURES + 1))["status"] == status, name
-            assert len(receiver.bodies(after)) == 1, name
+            assert len(receiver.received(path)) == FAILURES + 1, name
