@@ -10,10 +10,12 @@ stop() {
 trap stop EXIT
 trap 'echo; echo Stopping; exit 0' INT TERM HUP
 
-# Wait until the last background job logs TEXT to FILE, and fail if it exits first.
+# Wait until the last background job logs TEXT to FILE, and fail if it exits first or takes five minutes.
 wait_for() {
+    local deadline=$((SECONDS + 300))
     until grep -qs "$1" "$2"; do
         kill -0 $! 2> /dev/null || return 1
+        ((SECONDS < deadline)) || { echo "$2 does not show $1 after five minutes." >&2; return 1; }
         sleep 0.1
     done
 }

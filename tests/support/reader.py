@@ -80,6 +80,9 @@ class Terminal:
     def type(self, line):
         os.write(self._screen, f"{line}\n".encode())
 
+    def has_ended(self):
+        return bool(select.select([self._results], [], [], 0)[0])
+
     def succeeds(self):
         """Wait for the commands to end, and return whether all of them succeeded."""
         assert select.select([self._results], [], [], COMMAND_SECONDS)[0], f"The commands did not end:\n{self.text}"
@@ -165,6 +168,8 @@ class Reader:
     def _expect(self, step):
         deadline = time.monotonic() + (LONG_SECONDS if step.note else START_SECONDS)
         while not shows(self._output(), step.text):
+            if self._server and self._server.has_ended():
+                deadline = min(deadline, time.monotonic() + START_SECONDS)  # Only its last lines can still arrive.
             assert time.monotonic() < deadline, f"{step} shows:\n{step.text}\n\nThe terminal has:\n{self._output()}"
             time.sleep(REPEAT_SECONDS if step.note else POLL_SECONDS)
             if step.note == "repeat" and not shows(self._output(), step.text):
