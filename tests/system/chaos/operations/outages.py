@@ -6,7 +6,6 @@ from tests.system.chaos.checks.retries import CLOCK_TOLERANCE_SECONDS
 from tests.system.chaos.model import LONG_WAIT
 from tests.system.chaos.operations import redrives, steps
 from tests.system.chaos.operations.registry import operation
-from tests.system.chaos.operations.selection import Selection
 from tests.system.chaos.responses import (
     GONE,
     NOT_READY,
@@ -20,8 +19,7 @@ from tests.system.chaos.responses import (
     SLOW_OK,
     THROTTLED,
 )
-from tests.system.chaos.settling import is_postponed, settle
-from tests.system.chaos.timeline import now
+from tests.system.chaos.settling import observe, settle
 from tests.system.chaos.violation import expect
 
 _EXTEND_COOLDOWN = """
@@ -39,16 +37,15 @@ def recover_from_410(world):
     endpoint = _create(world, ordering="key", on_dead_letter="skip")  # Only the recovery holds live events back.
     customer = endpoint.customer
     redrives.add_history(world, endpoint)
-    postponed = [event for event, row in settle(world, endpoint).items() if is_postponed(endpoint, event, row)]
+    settle(world, endpoint)
     steps.pause(world, endpoint)  # All three events must precede the 410.
     _post(world, endpoint, (GONE, OK), (OK,), (OK,))
-    resumed_at = now()
     steps.resume(world, endpoint)
     with endpoint.changing_state("disabled", by="gone"):
         world.wait_for_state(endpoint, "disabled")
     # A resume restarts the waiting retries in the background, unless the 410 comes first.
     world.wait_for_no(f"restart of retries at {endpoint}", lambda: world.fetch(_RUNNING_RECOVERIES, endpoint.name))
-    Selection(endpoint, optional=postponed).confirm(world, resumed_at)
+    observe(world, endpoint, world.deliveries(endpoint))
     steps.erase(world, customer, _post(world, endpoint, (OK,), (SLOW_OK,), (OK,))[0])
     with redrives.recovering(world, customer.endpoints) as (body, jobs):
         jobs.append(world.call(customer, "POST", "recoveries", body))
