@@ -72,7 +72,7 @@ def install_separate_services(server, receiver):
     """Caddy stands in for nginx, which an upgrade does not touch."""
     server.run(f"git checkout {PREVIOUS.version}")
     server.run("apt-get install --yes caddy curl jq postgresql python3-venv")
-    first_words = ("HOST=", "python3 -m venv", "cat > /etc/relay/relay.env")
+    first_words = ("HOST=", "python3.15 -m venv", "cat > /etc/relay/relay.env")
     server.run("".join(previous_commands(words, SEPARATE_PAGE) for words in first_words))
     server.variables["PATH"] = "/opt/relay/bin:" + server.output("echo $PATH")
     files = "DATABASE_URL_FILE=/etc/relay/database-url RELAY_SECRET_KEYS_FILE=/etc/relay/secret-keys"
