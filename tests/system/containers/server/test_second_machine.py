@@ -101,6 +101,21 @@ def boot_a_snapshot(server):
         engine.remove(twin.name)
 
 
+def fail_to_roll_back(server):
+    """The old version's scripts stay, and must work with the version that keeps running."""
+    (before,) = snapshots(server)
+    server.run(f"git checkout {PREVIOUS.version}")
+    server.append(SETTINGS, "RELAY_FROM_A_LATER_VERSION=true")
+
+    result = server.install(f"{HOST} {TEAM_ADDRESS}", exit_code=1)
+
+    assert "Relay is unchanged" in result.stderr
+    server.run(f"sed -i '$d' {SETTINGS}; cmp ops/server/database.py /opt/relay-server/bin/database.py")
+    server.run("/opt/relay-server/bin/copies now")
+    (after,) = snapshots(server)
+    assert after != before
+
+
 def roll_back(server):
     """The other machine then reads the copy that the old version wrote."""
     (before,) = snapshots(server)
