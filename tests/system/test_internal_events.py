@@ -20,6 +20,9 @@ from tests.support.credentials import signature_headers
 from tests.support.installation import eventually
 
 DEADLINE = 60.0
+HOLD_SECONDS = 300
+"""How long the unanswered requests and the pulled leases last. The test fails if one of them expires."""
+
 CONSUMERS = ("ledger-writer", "analytics-sink", "email-receipts")
 INVOICE = b'{"invoice": "in_5521", "amount": 48000, "currency": "EUR"}'
 SCHEMA = {"type": "object", "required": ["invoice", "amount", "currency"]}
@@ -41,7 +44,7 @@ ONE_ATTEMPT = {"retry": {"max_attempts": 1}}
 CASES = {
     "paused": Case("pending", "/ok", {}, "not_attempted", "not_attempted"),
     "scheduled": Case("scheduled", "/ok", {"delay_seconds": 3600}, "not_attempted", "not_attempted"),
-    "in-flight": Case("pending", "/hang", {"timeout_seconds": 120}, "api", "consumer"),
+    "in-flight": Case("pending", "/hang", {"timeout_seconds": HOLD_SECONDS}, "api", "consumer"),
     "awaiting-ack": Case("pending", "/ok", {}, "api", "consumer"),
     "retrying": Case("retrying", "/always500", {"retry": IN_AN_HOUR}, "api", "consumer"),
     "by-response": Case("retrying", "/always500", {"retry": IN_AN_HOUR, "ack": "response"}, "not_explicit", "consumer"),
@@ -160,7 +163,8 @@ async def reach_every_state(company, endpoints):
         for number in range(3)
     ]
     company.call("POST", f"/v1/endpoints/{endpoints['replaced']}/resume")
-    pulled = company.call("POST", f"/v1/endpoints/{endpoints['leased']}/receive", max=2)["data"]
+    receive = f"/v1/endpoints/{endpoints['leased']}/receive"
+    pulled = company.call("POST", receive, max=2, visibility_seconds=HOLD_SECONDS)["data"]
     await company.receiver.wait_for_async(3, DEADLINE, "/hang/in-flight")
     for receipt in receipts:
         company.call("POST", f"/v1/deliveries/{company.deliveries(receipt)['canceled']['id']}/cancel")
