@@ -62,3 +62,9 @@ def test_feature_map_names_existing_paths() -> None:
     paths = set(re.findall(r"`([\w/.]+)`", section)) - {"src/relay"}
     assert paths
     assert [each for each in paths if not (ROOT / "src" / "relay" / each).exists()] == []
+
+
+def test_every_schema_file_is_listed_under_its_directory() -> None:
+    text = (DOCS / "internals/database.md").read_text(encoding="utf-8")
+    listed = set(re.findall(r"(?m)^\| \[`(\w+)`\]\(\S+/store/\1/schema\.sql\)", text))
+    assert listed == {path.parent.name for path in SOURCE.glob("store/*/schema.sql")}

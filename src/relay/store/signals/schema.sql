@@ -76,7 +76,7 @@ create table acks_counted (
 ) with (fillfactor = 50);
 create index acks_counted_at on acks_counted (at);
 
--- The overview's totals for each organization with over 500 customers. See relay.store.history.customer_totals.
+-- The overview's totals for each organization with over 500 customers. See relay.store.signals.customer_totals.
 create table customer_totals (
     organization text primary key,
     totals jsonb not null
