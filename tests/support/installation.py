@@ -319,7 +319,13 @@ class Installation:
 
     def run(self, *args: str, timeout: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a command to completion, without checking its exit status."""
-        return launcher.run([RELAY, *args], self.environment, self.directory, timeout)
+        environment = self.environment
+        if (
+            "doctor" in args
+        ):  # It listens on each port to check it, so two tests' doctors would collide on the defaults.
+            binds = ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")
+            environment = {name: f"{LOOPBACK}:{free_port()}" for name in binds} | environment
+        return launcher.run([RELAY, *args], environment, self.directory, timeout)
 
     def processes(self) -> list[int]:
         """Return the ids of all of this installation's live processes, including workers and orphans."""
