@@ -228,6 +228,7 @@ def test_example_is_stored_intact(relay, call):
 
 
 def test_batch_reports_the_event_that_violates_a_schema(call):
+    """The calls pass `atomic=false`. Otherwise the batch would get the rejected event's status."""
     call("schema", "note.added")
     accepted, rejected = json.loads(call("batch", "note.added"))["data"]
     assert accepted["receipt_id"].startswith("rcp_")

@@ -54,7 +54,7 @@ public class Calls {
                 var batch = List.of(new PostBatchRequestInner().type(argument).payload("text"),
                     new PostBatchRequestInner().type(argument).payload(1));
                 var results = new EventsApi(client).postBatch(
-                    EventsApi.APIPostBatchRequest.newBuilder().postBatchRequestInner(batch).build());
+                    EventsApi.APIPostBatchRequest.newBuilder().postBatchRequestInner(batch).atomic(false).build());
                 System.out.println(client.getObjectMapper().writeValueAsString(results));
             }
             case "read" -> System.out.println(

@@ -65,7 +65,8 @@ func main() {
 		must(client.PutSchemaWithResponse(ctx, argument, "v1", nil, map[string]any{"type": "string"}))
 	case "batch":
 		batch := relay.PostBatchJSONRequestBody{{Type: argument, Payload: "text"}, {Type: argument, Payload: 1}}
-		fmt.Println(string(must(json.Marshal(must(client.PostBatchWithResponse(ctx, nil, batch)).JSON202))))
+		params := &relay.PostBatchParams{Atomic: new(false)}
+		fmt.Println(string(must(json.Marshal(must(client.PostBatchWithResponse(ctx, params, batch)).JSON202))))
 	case "read":
 		fmt.Println(must(client.GetEndpointWithResponse(ctx, argument, nil)).JSON200.Id)
 	default:

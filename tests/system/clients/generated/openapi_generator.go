@@ -69,7 +69,7 @@ func main() {
 		must(client.SchemasAPI.PutSchema(ctx, argument, "v1").Body(map[string]any{"type": "string"}).Execute())
 	case "batch":
 		batch := []relay.PostBatchRequestInner{{Type: argument, Payload: "text"}, {Type: argument, Payload: 1}}
-		results := must(client.EventsAPI.PostBatch(ctx).PostBatchRequestInner(batch).Execute())
+		results := must(client.EventsAPI.PostBatch(ctx).Atomic(false).PostBatchRequestInner(batch).Execute())
 		if err := json.NewEncoder(os.Stdout).Encode(results); err != nil {
 			log.Fatal(err)
 		}
