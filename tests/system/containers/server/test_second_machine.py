@@ -161,6 +161,7 @@ def test_drills_leave_a_servers_copies_alone(engine, clone, object_store):
         copy_with_the_published_password(server, object_store)
         copy_twice_at_once(server)
         boot_a_snapshot(server)
+        fail_to_roll_back(server)
         roll_back(server)
     with new_server(engine, DEBIAN_13, clone) as machine:
         rehearse_on_a_bare_machine(machine, object_store)
