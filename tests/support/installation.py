@@ -320,9 +320,8 @@ class Installation:
     def run(self, *args: str, timeout: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a command to completion, without checking its exit status."""
         environment = self.environment
-        if (
-            "doctor" in args
-        ):  # It listens on each port to check it, so two tests' doctors would collide on the defaults.
+        # The doctor listens on each port to check it, so two tests' doctors would collide on the defaults.
+        if "doctor" in args:
             binds = ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")
             environment = {name: f"{LOOPBACK}:{free_port()}" for name in binds} | environment
         return launcher.run([RELAY, *args], environment, self.directory, timeout)
