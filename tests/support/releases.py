@@ -39,6 +39,7 @@ RELEASES = [
     Release("0.11.0", "93cff041e422a80ad2722a142d719a4909d1477e", 227),
     Release("0.12.0", "daf35b14a7974faaa65517fa7ef0fbc0b4a37b01", 248),
     Release("0.13.0", "5d2aa72b8f3d4d3f57aa31dd9a744807c9526936", 268),
+    Release("0.14.0", "b664d9f282c3e84c4df847e083497208da152e34", 281),
 ]
 PREVIOUS = RELEASES[-1]
 # The last release whose tutorial built a server step by step.

@@ -27,7 +27,7 @@ insert into schema_backfills values (0, 'finished', 0);
 -- One row: the schema number of the oldest release that may use this database. See upgrade_gate.py.
 -- An unfinished upgrade can hold it higher: see migrate/fence_hold.py.
 create table upgrade_fence (oldest_schema integer primary key);
-insert into upgrade_fence values (release_schema('0.13.0'));
+insert into upgrade_fence values (release_schema('0.14.0'));
 
 -- The planner evaluates a table's statistics expressions whenever it plans a query on it. This one fails for a process
 -- that is fenced out, and collects no statistics. Every release must be able to read the tables above.

@@ -20,7 +20,7 @@ import asyncpg
 
 from relay.store.db.statements import STORE_DIRECTORY
 
-PREVIOUS_RELEASE, PREVIOUS_SCHEMA = "0.13.0", 268
+PREVIOUS_RELEASE, PREVIOUS_SCHEMA = "0.14.0", 281
 """The only release that runs beside this version, and its last migration."""
 
 SCHEMA_SETTING = "relay.schema"

@@ -19,7 +19,7 @@ begin
     if to_regclass('upgrade_fence') is null then
         return true;
     end if;
-    if session_schema() < release_schema('0.14.0') then
+    if session_schema() < release_schema('0.15.0') then
         perform admit_older_session();
     end if;
     return true;

@@ -5,6 +5,7 @@ create or replace function release_schema(p_release text) returns integer langua
         when '0.6.0' then 194 when '0.7.0' then 203 when '0.8.0' then 211 when '0.9.0' then 214 when '0.10.0' then 220
         when '0.11.0' then 227 when '0.12.0' then 248
         when '0.13.0' then 268
-        when '0.14.0' then 269
+        when '0.14.0' then 281
+        when '0.15.0' then 282
     end
 $$;
