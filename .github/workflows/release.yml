@@ -96,9 +96,24 @@ jobs:
           overwrite: true
           retention-days: 7
 
+  # CI opens only three of the recorded databases.
+  released-data:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    container:
+      image: python:3.14-bookworm
+      # The tests create network and mount namespaces, and keep their databases in /dev/shm.
+      options: --init --privileged --shm-size=8g
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/debian
+      - run: make test-slow PART=released
+
   # The jobs below need this one, so its condition also stops them. Each one skips anything that it already published.
   release:
-    needs: [build, build-image]
+    needs: [build, build-image, released-data]
     if: needs.build.outputs.publish == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 10

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [faults, database, deployment, destinations, generators, browser, xss, system, components, postgres15]
+        part: [faults, database, deployment, destinations, generators, browser, xss, system, components, released, postgres15]
         include:
           - part: system
             packages: iproute2

@@ -39,6 +39,13 @@ def test_workflows_run_every_slow_part():
     assert server_commands >= {"make test-slow PART=server", "make test-ha"}
 
 
+def test_a_release_waits_for_every_recorded_database_to_open():
+    jobs = WORKFLOWS["release"]["jobs"]
+    commands = {step.get("run") for name in jobs["release"]["needs"] for step in jobs[name]["steps"]}
+
+    assert "make test-slow PART=released" in commands
+
+
 def test_install_script_passes_shellcheck():
     program = find_program("shellcheck")
     command = [program.path, ROOT / ".github/test-install.sh"]

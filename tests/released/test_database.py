@@ -3,6 +3,8 @@
 The tests of a release share one restored installation. Each step that changes it is a fixture that depends on the step
 before it, so the tests can run alone and in any order. The dispatcher starts last because it applies the retention
 periods, which changes an old recording.
+
+CI opens the oldest recording and the two latest. `make test-slow PART=released` opens them all.
 """
 
 import asyncio
@@ -46,6 +48,13 @@ from tests.support.installation import Installation, eventually
 from tests.support.servers.mail import SENDER, Inbox
 
 WAIT_SECONDS = 120
+OPENED_IN_CI = {*RELEASES[:2], RELEASES[-1]}
+
+
+def cases(releases):
+    return [
+        pytest.param(each, id=each.name, marks=() if each in OPENED_IN_CI else pytest.mark.slow) for each in releases
+    ]
 
 
 def since(version):
@@ -54,7 +63,7 @@ def since(version):
     pytest groups tests by the index of their parameter. With the newest release first, they still share fixtures.
     """
     releases = [release for release in RELEASES if parse_version(release.name) >= parse_version(version)]
-    return pytest.mark.parametrize("release", releases, ids=lambda release: release.name, indirect=True)
+    return pytest.mark.parametrize("release", cases(releases), indirect=True)
 
 
 @contextmanager
@@ -86,7 +95,7 @@ def assert_no_differences(found):
     assert not lines, "\n".join(lines)
 
 
-@pytest.fixture(scope="module", params=RELEASES, ids=lambda release: release.name)
+@pytest.fixture(scope="module", params=cases(RELEASES))
 def release(request):
     return request.param
 
