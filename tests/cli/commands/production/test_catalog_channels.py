@@ -113,7 +113,8 @@ def test_no_channels_schema_names_a_type_that_one_channel_flags(shell):
 
     apply(shell, document(invoice_paid=paid, plan_leaked=webhook("id", **{"x-internal": True})), "--channel", NEW)
 
-    assert "leaked" not in json.dumps(shell.run_json("event-types", "show", "invoice.paid"))
+    for channel in (OLD, NEW):
+        assert "leaked" not in json.dumps(shell.run_json("event-types", "export", "--channel", channel))
     assert examples(shell, "--channel", OLD) == examples(shell, "--channel", NEW) == {"invoice.paid": ["total"]}
     assert shell.run_json("event-types", "show", "plan.leaked")["feature_flags"] == ["internal"]
 

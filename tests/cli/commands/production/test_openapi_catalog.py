@@ -207,6 +207,22 @@ def test_shared_list_of_types_does_not_reveal_a_flagged_name(shell):
     assert "risk.scored" in warning
 
 
+def test_new_hidden_type_in_a_shared_list_is_stored_and_breaks_no_reader(shell):
+    apply(
+        shell,
+        {"event_types": {"invoice.paid": {"payload_schema": {"properties": {"type": {"enum": ["invoice.paid"]}}}}}},
+    )
+    schema = {"properties": {"type": {"enum": ["invoice.paid", "risk.scored"]}}}
+    entries = {"invoice.paid": {"payload_schema": schema}, "risk.scored": {"feature_flags": ["beta"]}}
+
+    applied = apply(shell, {"event_types": entries})
+
+    assert applied["warnings"] == []
+    assert [change["path"][1] for change in applied["changes"]] == ["risk.scored", "invoice.paid"]
+    assert shell.run_json("event-types", "show", "invoice.paid")["payload_schema"] == schema
+    assert "risk" not in json.dumps(shell.run_json("event-types", "export"))
+
+
 def test_union_of_all_events_does_not_reveal_a_hidden_payload(shell):
     paid, risk = {"$ref": "#/components/schemas/Paid"}, {"$ref": "#/components/schemas/Risk"}
     schemas = {
