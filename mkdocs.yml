@@ -115,6 +115,7 @@ nav:
       - reference/limits.md
       - reference/performance.md
       - Upgrade steps:
+          - releases/0.15.0.md
           - releases/0.14.0.md
           - releases/older.md
   - Contributing:
