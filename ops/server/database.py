@@ -15,16 +15,12 @@ from functools import partial
 from relay.app.installation import Installation, database_errors, find_installation
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.command_errors import CommandFailed
+from relay.operations.database import existing_database
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.settings.conninfo import parse_conninfo
 from relay.store.auth.credentials import CredentialStore
 from relay.store.backup.status import BackupStore
-
-try:
-    from relay.operations.database import existing_database
-except ModuleNotFoundError:  # Until an upgrade succeeds, this runs with 0.13.0. Remove in 0.15.0.
-    from relay.admin.database import existing_database  # type: ignore[import-not-found, no-redef]  # its old name
 
 IS_MIGRATING = """
 select exists (select from pg_stat_activity

@@ -11,12 +11,8 @@ from pathlib import Path
 from relay.app.installation import find_installation
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.command_errors import CommandFailed
+from relay.operations.backup import dump, files, programs
 from relay.process.errors import CannotRun
-
-try:
-    from relay.operations.backup import dump, files, programs
-except ModuleNotFoundError:  # Until an upgrade succeeds, this runs with 0.13.0. Remove in 0.15.0.
-    from relay.admin.backup import dump, files, programs  # type: ignore[import-not-found, no-redef]  # its old name
 
 
 def write(file: Path) -> None:

@@ -39,6 +39,9 @@ TENANT = "acct_default"
 SOURCE = "anonymous"
 KEY_RETENTION_SECONDS = 86_400.0
 POLL_SECONDS = 0.02
+RECORD_ACK = (
+    "select record_acks(array[$1], array[$2::uuid], array[$3::uuid], '{null}', '{null}', '{manual}', '{key:test}')"
+)
 
 OUTCOME_CLASSES = {
     DeliveryTransition.ACK: OutcomeClass.SUCCESS,

@@ -27,9 +27,3 @@ def test_only_an_ack_ends_the_problem(acks, kinds):
 
 def test_endpoint_that_is_down_is_reported_only_as_failing():
     assert Listener().hear(10, failing(0, 10, acks=MISSING)) == [Kind.ENDPOINT_FAILING]
-
-
-def test_notice_waits_until_no_older_process_runs():
-    listener = Listener()
-    assert listener.hear(10, with_acks(replace(MISSING, has_older_process=True))) == []
-    assert listener.hear(11, with_acks(MISSING)) == [Kind.BACKLOG_GROWING]

@@ -511,7 +511,7 @@ acked_at applied_at at canceled_at closed_at committed_at created_at dead_at dis
 erased_at finished_at hour last_used_at made_at measured_at minute pruned_at read_at received_at redriven_at removed_at
 repeated_at replaced_at restored_at retired_at retried_at revoked_at routed_at started_at success_at
 unrouted_at updated_at verified_at void_at withdrawn_at accepting_at gap_since gap_until
-oldest_event_at oldest_skipped_at
+oldest_event_at
 """
 CHOSEN_OR_PROMISED = (
     "deadline deliver_at expires_at missing_since previous_secret_expires_at since turned_off_since until"

@@ -163,16 +163,6 @@ async def test_a_secret_that_verified_a_handshake_is_in_use(harness):
     assert await secrets(harness, source) == [newest, new]
 
 
-async def test_a_secret_may_be_in_use_once_an_older_gateway_has_recorded_a_request(harness):
-    source = await mistyped(harness, secret=OTHER)
-    await by_rotation(harness, source, WRONG)
-    async with harness.database.transaction() as older:
-        await older.execute("select set_config('relay.schema', release_schema('0.13.0')::text, true)")
-        await older.execute("update sources set last_event = last_event")
-    await by_rotation(harness, source, RIGHT)
-    assert await secrets(harness, source) == [RIGHT, WRONG]
-
-
 async def test_undoing_a_mistyped_rotation_drops_the_typo(harness):
     source = await mistyped(harness, secret=RIGHT)
     await by_rotation(harness, source, WRONG)

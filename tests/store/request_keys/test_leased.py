@@ -1,4 +1,4 @@
-"""A leased key has one holder at a time, also among the gateways of the previous release."""
+"""A leased key has one holder at a time."""
 
 import os
 
@@ -9,20 +9,7 @@ from relay.store.request_keys.outcomes import RequestInProgress, StoredResponse
 from tests.store.harness import TENANT
 
 KEY = "v1 abc"
-MINE, THEIRS = StoredResponse(201, b"mine"), StoredResponse(201, b"theirs")
-
-# The statements of 0.13.0, which keeps its lease token in `fingerprint`. Remove in 0.15.0.
-OLD_RESERVE = """
-insert into request_keys as k (tenant, key, fingerprint, running_until, expires_at)
-values ($1, $2, 'token', now() + interval '1 hour', now() + interval '1 hour')
-on conflict (tenant, key) do update
-    set fingerprint = excluded.fingerprint, status = null, answer = null,
-        running_until = excluded.running_until, expires_at = excluded.expires_at
-    where k.expires_at <= now()
-returning k.key
-"""
-OLD_SAVE = "update request_keys set status = 201, answer = 'theirs' where fingerprint = 'token'"
-OLD_RELEASE = "delete from request_keys where fingerprint = 'token'"
+MINE = StoredResponse(201, b"mine")
 
 
 @pytest.fixture
@@ -49,15 +36,11 @@ async def test_the_token_has_its_own_column(harness, store):
     assert tuple(row) == (lease.token, None)
 
 
-@pytest.mark.parametrize("is_successor_old", [False, True])
-async def test_a_request_cannot_change_a_key_that_another_took_over(harness, store, is_successor_old):
+async def test_a_request_cannot_change_a_key_that_another_took_over(harness, store):
     lost = new_lease()
     await claim(store, lost)
     await expire(harness)
-    if is_successor_old:
-        assert await harness.sql(OLD_RESERVE, TENANT, KEY)
-    else:
-        assert await claim(store, new_lease()) is None
+    assert await claim(store, new_lease()) is None
 
     await store.keep(lost, MINE)
     await store.abandon(lost)
@@ -65,23 +48,3 @@ async def test_a_request_cannot_change_a_key_that_another_took_over(harness, sto
 
     with pytest.raises(RequestInProgress):
         await claim(store, new_lease())
-
-
-async def test_the_previous_release_can_neither_take_nor_change_a_key_that_is_held(harness, store):
-    await harness.sql(OLD_RESERVE, TENANT, KEY)
-    await expire(harness)
-    lease = new_lease()
-    assert await claim(store, lease) is None
-
-    assert not await harness.sql(OLD_RESERVE, TENANT, KEY)
-    await store.keep(lease, MINE)
-    await harness.sql(OLD_SAVE)
-    await harness.sql(OLD_RELEASE)
-
-    assert await claim(store, new_lease()) == MINE
-
-
-async def test_a_response_of_the_previous_release_is_repeated(harness, store):
-    await harness.sql(OLD_RESERVE, TENANT, KEY)
-    await harness.sql(OLD_SAVE)
-    assert await claim(store, new_lease()) == THEIRS

@@ -14,7 +14,7 @@ from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.receipts.export import ExportReader
 from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import FIRST_ID, LAST_ID, MessageStore, Selection
-from tests.store.harness import TENANT, attempt, event, new_id, with_type
+from tests.store.harness import RECORD_ACK, TENANT, attempt, event, new_id, with_type
 
 ACK, RETRY, DEAD = DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER
 HISTORIES = ([ACK], [ACK], [ACK], [RETRY, ACK], [RETRY, RETRY, DEAD], [DEAD], [RETRY], [RETRY, None])
@@ -103,7 +103,7 @@ async def test_failure_is_listed_and_counted_after_an_explicit_ack_and_an_erasur
     endpoint = await harness.add_endpoint()
     receipts = await harness.enqueue(1, endpoint)
     claimed = await harness.claim_one()
-    ack = ("select ack_deliveries($1, $2, $3, $4)", [TENANT], receipts, [claimed.id], [None])
+    ack = (RECORD_ACK, TENANT, claimed.receipt_id, claimed.id)
     if is_acked_first:
         await harness.sql(*ack)
     await harness.record(attempt(claimed, move, reason="503", dead=DeadReason.EXHAUSTED if move is DEAD else None))
@@ -126,7 +126,7 @@ async def test_failure_stays_in_its_period_after_a_released_claim_and_an_explici
     await harness.record(attempt(claimed, RETRY, reason="503", delay=0)._replace(claimed_at=at))
     reclaimed = await harness.claim_one()
     assert await harness.queue.release([(reclaimed.id, reclaimed.lease_token)]) == 1
-    await harness.sql("select ack_deliveries($1, $2, $3, $4)", [TENANT], [receipt], [claimed.id], [None])
+    await harness.sql(RECORD_ACK, TENANT, receipt, claimed.id)
     if is_erased:
         await harness.sql("select erase_events($1)", [receipt])
 

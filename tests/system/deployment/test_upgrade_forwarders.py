@@ -1,4 +1,4 @@
-"""The previous release's forwarders may wait at a batch with a rejected event, but they lose and repeat nothing."""
+"""Forwarders and gateways upgrade in any order, also while a batch has a rejected event."""
 
 import asyncio
 import subprocess
@@ -7,7 +7,7 @@ import sys
 import psycopg
 import pytest
 
-from relay_client import Relay, outbox
+from relay_client import outbox
 from tests.support.forwarding import SqsQueue, item, payloads, start, stop, wait_for
 from tests.support.installation import api
 from tests.support.outbox import count_rows, drop_tables
@@ -17,12 +17,9 @@ pytestmark = pytest.mark.slow
 
 FORWARD_ONCE = """
 import sys
-from relay_client import APIError, Relay, outbox
+from relay_client import Relay, outbox
 assert outbox.__file__.startswith(sys.argv[3])
-try:
-    outbox.forward(sys.argv[1], Relay(sys.argv[2]), once=True)
-except APIError as error:
-    print(error.code)
+print(outbox.forward(sys.argv[1], Relay(sys.argv[2]), once=True))
 """
 
 
@@ -42,13 +39,8 @@ async def test_broker_forwarder(installation, gateway, moto, tmp_path):
 
     with ReleasedCode(PREVIOUS, tmp_path).running_in(installation):
         older = start(installation, gateway, source, "--dead-letter", rejected.url)
-    await payloads(installation, 3)
+    wait_for(older, forwarded=3, dead_lettered=2)
     stop(older)
-    assert (source.backlog(), rejected.backlog()) == (len(messages), 0)
-
-    newer = start(installation, gateway, source, "--dead-letter", rejected.url)
-    wait_for(newer, forwarded=3, dead_lettered=2)
-    stop(newer)
     assert (sorted(await payloads(installation, 3)), source.backlog()) == ([b"1", b"3", b"5"], 0)
     assert {body for body, _ in rejected.read()} == {messages[1], messages[3]}
 
@@ -64,13 +56,10 @@ async def test_outbox_forwarder(installation, gateway, shared_dsn, tmp_path):
                 outbox.enqueue(db, "order.paid", payload)
 
         command = [sys.executable, "-c", FORWARD_ONCE, shared_dsn, gateway.url, client]
-        error = await asyncio.to_thread(
+        forwarded = await asyncio.to_thread(
             subprocess.check_output, command, env={"PYTHONPATH": client}, text=True, timeout=120
         )
-        assert (error.strip(), count_rows(db)) == ("schema_violation", 3)
-
-        with Relay(gateway.url) as relay:
-            assert outbox.forward(shared_dsn, relay, once=True) == 2
+        assert forwarded.strip() == "2"
         assert (sorted(await payloads(installation, 2)), count_rows(db)) == ([b"1", b"3"], 1)
         drop_tables(db)
 

@@ -41,10 +41,9 @@ create table recovery_tasks (
     next_step_at timestamptz not null default now(),
     failures integer not null default 0,  -- The consecutive steps that failed.
     last_error text,
-    has_older_steps boolean not null default false  -- See note_older_recovery_step. Remove in 0.15.0.
+    -- Whether a step ignored `turned_off_since`. Nothing sets it any more, but 0.14.0 reads it. Remove in 0.16.0.
+    has_older_steps boolean not null default false
 );
 create index recovery_tasks_of_recovery on recovery_tasks (recovery_id, failures);
 create index recovery_tasks_of_tenant on recovery_tasks (tenant, next_step_at);
 create index recovery_tasks_holding on recovery_tasks (endpoint_id) where holds_order;
-create trigger recovery_tasks_older_step before update on recovery_tasks
-    for each row execute function note_older_recovery_step();

@@ -1,7 +1,4 @@
 -- Idempotency keys that a request reserves before it runs.
---
--- 0.13.0 writes its lease token to `fingerprint`, and leaves `lease_token` unchanged when it takes over an expired key.
--- So a reservation clears `fingerprint`, and every later write requires it to be null. Remove in 0.15.0.
 
 -- name: reserve_response_key
 -- parameters: tenant, key, lease_token, running_seconds, kept_seconds
@@ -12,7 +9,7 @@ values ($tenant, $key, $lease_token,
         now() + $running_seconds::double precision * interval '1 second',
         now() + $kept_seconds::double precision * interval '1 second')
 on conflict (tenant, key) do update
-    set lease_token = excluded.lease_token, fingerprint = null, status = null, answer = null,
+    set lease_token = excluded.lease_token, status = null, answer = null,
         running_until = excluded.running_until, expires_at = excluded.expires_at
     where k.expires_at <= now()
 returning k.key;
@@ -29,7 +26,7 @@ where k.tenant = $tenant and k.key = $key;
 -- index: request_keys_pkey
 -- Free an idempotency key that this request reserved, so that a retry can run.
 delete from request_keys k
-where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token;
 
 -- name: abandon_response_key
 -- parameters: tenant, key, lease_token
@@ -37,7 +34,7 @@ where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k
 -- Record that the request which holds an idempotency key has stopped without a response to store.
 update request_keys k
 set running_until = now()
-where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token;
 
 -- name: save_response
 -- parameters: tenant, key, lease_token, status, response_body
@@ -45,4 +42,4 @@ where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k
 -- Store the response for an idempotency key, if this request still holds the key.
 update request_keys k
 set status = $status, answer = $response_body
-where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token and k.fingerprint is null;
+where k.tenant = $tenant and k.key = $key and k.lease_token = $lease_token;

@@ -18,12 +18,6 @@ values ($id, $tenant, stored_source_name($tenant, $name), $provider, $options::t
 on conflict (name) where removed_at is null do nothing
 returning id;
 
--- name: require_keys_with_endpoint_ids
--- parameters:
--- index:
--- 0.13.0 rejects every request to a source with such a secret. No row shows it, because it is encrypted. Remove in 0.15.0.
-select require_release('0.14.0', 'a public key with an endpoint ID');
-
 -- name: change_vendor_source
 -- parameters: tenant, id, options, secret_id, takes_over_scheme, expect_every_seconds
 -- index: sources_page

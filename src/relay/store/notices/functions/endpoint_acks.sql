@@ -40,10 +40,5 @@ begin
     ) misses
     where misses.deadlines >= 2;
 
-    return jsonb_build_object(
-        'last_at', last_ack_at,
-        'missing_since', missing_since,
-        -- Remove in 0.15.0.
-        'has_older_process', case when missing_since is null then false
-                                  else (oldest_running_schema() < release_schema('0.14.0')) is true end);
+    return jsonb_build_object('last_at', last_ack_at, 'missing_since', missing_since);
 end $$;
