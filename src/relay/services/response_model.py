@@ -1,6 +1,13 @@
 """The base class of response bodies."""
 
-from pydantic import BaseModel, ConfigDict
+from typing import Annotated
+
+from pydantic import BaseModel, ConfigDict, PlainSerializer, WithJsonSchema
+
+from relay.domain.warnings import AnyWarning
+
+WarningText = Annotated[AnyWarning, PlainSerializer(str, return_type=str), WithJsonSchema({"type": "string"})]
+"""A warning that pages can inspect, and that the API returns as a string."""
 
 
 class ResponseModel(BaseModel):

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from relay.domain.plurals import count_of
+from relay.domain.warnings import CodedWarning, WarningCode
 
 _RESULTS = {
     "accepted": "accepted",
@@ -20,3 +21,8 @@ def describe_retried(retried: Mapping[str, Any]) -> str:
     total = sum(retried[name] for name in _RESULTS)
     parts = [f"{retried[name]:,} {text}" for name, text in _RESULTS.items() if retried[name] or name == "accepted"]
     return f"Relay retried {count_of(total, 'kept request')}: {', '.join(parts)}."
+
+
+def report_retried(retried: Mapping[str, Any]) -> CodedWarning:
+    """Describe the retry for a page, which warns only if a request is still rejected."""
+    return CodedWarning(WarningCode.OTHER if retried["rejected"] else WarningCode.RESULT, describe_retried(retried))

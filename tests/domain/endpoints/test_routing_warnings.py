@@ -14,7 +14,7 @@ from relay.domain.endpoints.routing_warnings import (
 
 LIVE, EU, OWN = SourceRouting("live", "stripe", "stripe"), SourceRouting("live", "eu", "stripe"), SourceRouting("live")
 
-# Warnings have no codes, so each is recognized by a term that only it contains.
+# Most warnings have no code, so each is recognized by a term that only it contains.
 TERMS = {
     "missing_source": "`source`",
     "wrong_type": "never sends",
@@ -32,7 +32,7 @@ TERMS = {
 
 
 def kind(warning):
-    (found,) = (name for name, term in TERMS.items() if term in warning)
+    (found,) = (name for name, term in TERMS.items() if term in str(warning))
     return found
 
 
@@ -41,7 +41,7 @@ def kinds(warnings):
 
 
 def by_endpoint(warnings):
-    return [(each.split(":")[0], kind(each)) for each in warnings]
+    return [(each.subject, kind(each)) for each in warnings]
 
 
 def handler(**fields):

@@ -92,7 +92,7 @@ def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
 
 def _possible_warnings(endpoint: EndpointRouting) -> list[str]:
     """Return the warnings that the endpoint would have without its source, or under any `OperationalEvents` setting."""
-    about_deleted_source = link_warnings(endpoint, None)
+    about_deleted_source = map(str, link_warnings(endpoint, None))
     about_subscription = []
     for setting in OperationalEvents:
         about_subscription += subscription_warnings(endpoint, setting)

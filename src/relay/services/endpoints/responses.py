@@ -32,7 +32,7 @@ from relay.services.endpoints.secrets.models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.transformations.models import TransformationShown
 from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
 from relay.services.fields import EndpointText, Timestamp
-from relay.services.response_model import ResponseModel
+from relay.services.response_model import ResponseModel, WarningText
 from relay.transports.registry import CREDENTIALS, DRIVERS
 from relay.web import timestamps
 
@@ -130,7 +130,7 @@ class EndpointShown(ResponseModel, _OptionTypes):
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
     updated_at: Timestamp
-    warnings: list[str] = Field(description=WARNINGS_HELP, examples=[[]])
+    warnings: list[WarningText] = Field(description=WARNINGS_HELP, examples=[[]])
 
     @classmethod
     def of(cls, endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> EndpointShown:

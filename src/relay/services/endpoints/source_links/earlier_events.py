@@ -10,6 +10,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.delivery.replay import ReplayMode, ReplaySpec
 from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.warnings import AnyWarning, CodedWarning, WarningCode
 from relay.services.context import Context, store_errors
 from relay.services.left_behind import quoted_command
 from relay.services.parsing import parse_body
@@ -33,7 +34,7 @@ def awaits_first_handler(ctx: Context, source: SourceRow) -> bool:
 
 async def send_earlier_events(
     ctx: Context, endpoint_id: UUID, config: EndpointConfig, *, sends: bool = True, offers: bool = True
-) -> list[str]:
+) -> list[AnyWarning]:
     """Send or offer the earlier events, and return a warning that says which. Call this once the link is committed."""
     try:
         with store_errors():
@@ -47,7 +48,8 @@ async def send_earlier_events(
                 return []
             if is_first and sends:
                 await _start_replay(ctx, endpoint_id, source)
-                return [f"Relay is sending this first handler the events that {source.name} has already received."]
+                text = f"Relay is sending this first handler the events that {source.name} has already received."
+                return [CodedWarning(WarningCode.RESULT, text)]
     except NoSuchSource:  # It has just been deleted.
         return []
     except ProblemError, TooManyJobs:  # The endpoint is saved, so the request must not report a failure.

@@ -24,6 +24,7 @@ from relay.domain.endpoints.routing_warnings import (
     link_warnings,
     unlinked_warnings,
 )
+from relay.domain.warnings import AnyWarning
 from relay.services.context import Context, query
 from relay.services.endpoints.credentials.pem import expiry_warnings
 from relay.services.endpoints.snapshot import TenantSnapshot
@@ -48,7 +49,7 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
     return after_removal.unreceived_since(routing) + unchecked
 
 
-async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
+async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[AnyWarning]]:
     """Return a list of warnings for each endpoint, after checking it against its source and its tenant."""
     reader = ctx.deps.endpoints.routing
     links: set[tuple[str, str]] = set()  # (tenant, source name)
@@ -91,7 +92,7 @@ def tenant_warnings(
     routing: EndpointRouting,
     sources: Sequence[SourceRouting],
     operational_events: OperationalEvents,
-) -> list[str]:
+) -> list[AnyWarning]:
     """Check an endpoint against its tenant and the clock. `sources` has its own source, or else the tenant's."""
     if config.source:
         warnings = link_warnings(routing, sources[0] if sources else None)
@@ -102,7 +103,7 @@ def tenant_warnings(
     return warnings + operational_warnings(config, operational_events)
 
 
-async def check_endpoint(ctx: Context, endpoint: Endpoint) -> list[str]:
+async def check_endpoint(ctx: Context, endpoint: Endpoint) -> list[AnyWarning]:
     """Check a stored endpoint against its source and its tenant."""
     with _collecting() as warnings:
         warnings.extend((await check_endpoints(ctx, [endpoint]))[0])
@@ -110,7 +111,7 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint) -> list[str]:
     return warnings
 
 
-async def check_unreceived(ctx: Context, before: Endpoint, after: Endpoint) -> list[str]:
+async def check_unreceived(ctx: Context, before: Endpoint, after: Endpoint) -> list[AnyWarning]:
     """Name the sources that nothing receives any more, after a stored change of an endpoint."""
     if ctx.client.is_apply_step or endpoint_routing(before) == endpoint_routing(after):
         return []
@@ -122,7 +123,7 @@ async def check_unreceived(ctx: Context, before: Endpoint, after: Endpoint) -> l
     return warnings
 
 
-async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None) -> list[str]:
+async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None) -> list[AnyWarning]:
     """Check a source, and name the endpoints that stop getting its events. A new one has no `before`."""
     if ctx.client.is_apply_step:
         return []
@@ -165,12 +166,12 @@ async def _load_if_sources(ctx: Context) -> TenantRouting:
 
 
 @contextmanager
-def _collecting() -> Iterator[list[str]]:
+def _collecting() -> Iterator[list[AnyWarning]]:
     """Yield a list for warnings, and turn a database outage into one.
 
     The request must not fail, because its change may already be saved, and a new secret is shown only once.
     """
-    warnings: list[str] = []
+    warnings: list[AnyWarning] = []
     try:
         yield warnings
     except StoreUnavailable:

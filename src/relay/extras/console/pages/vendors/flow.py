@@ -10,13 +10,13 @@ from dataclasses import dataclass
 from relay.domain import ids
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.domain.vendors.setup import Status, source_status
+from relay.domain.warnings import AnyWarning, coded
 from relay.extras.console.pages.endpoints.view import short_address
 from relay.extras.console.requests import PageVisit
 from relay.extras.ui import wording
 from relay.services.endpoints.health import summarize_endpoints
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.source_links.fan_out import FanOut, read_fan_outs, routing_of_source
-from relay.services.left_behind import without_repair_warnings
 from relay.services.sources.models import SourceShown
 from relay.services.sources.rejections import has_new_secret
 
@@ -62,10 +62,10 @@ class FlowView:
         return "".join(initials[:2]) if len(initials) > 1 else name[:2]
 
     @property
-    def other_warnings(self) -> list[str]:
+    def other_warnings(self) -> list[AnyWarning]:
         """The source's warnings that neither a row nor the list of rejections shows."""
-        row_prefixes = tuple(_prefix(row.endpoint) for row in self.rows)
-        return [text for text in without_repair_warnings(self.source.warnings) if not text.startswith(row_prefixes)]
+        in_rows = {row.endpoint.name for row in self.rows}
+        return [warning for warning in self.source.warnings if coded(warning).subject not in in_rows]
 
     @property
     def tone(self) -> str:
@@ -112,20 +112,14 @@ def _types(endpoint: EndpointShown, source: SourceShown) -> list[str]:
 
 
 def _row(endpoint: EndpointShown, source: SourceShown, flow: FanOut, pending: int, dead: int) -> FlowRow:
-    prefix = _prefix(endpoint)
-    from_source = (text.removeprefix(prefix) for text in source.warnings if text.startswith(prefix))
-    warnings = list(dict.fromkeys([*from_source, *endpoint.warnings]))
+    from_source = (each.text for each in map(coded, source.warnings) if each.subject == endpoint.name)
+    warnings = list(dict.fromkeys([*from_source, *map(str, endpoint.warnings)]))
     status = wording.endpoint_status(endpoint)
     if endpoint.state == "active" and endpoint.id in flow.unreachable:
         status = _UNREACHABLE
     elif warnings and status.tone == "good":
         status = _WARNED
     return FlowRow(endpoint, short_address(endpoint), _types(endpoint, source), status, pending, dead, warnings)
-
-
-def _prefix(endpoint: EndpointShown) -> str:
-    """Return the start of a source's warnings about this endpoint. `relay doctor` prints the same warnings."""
-    return f"{endpoint.name}: "
 
 
 def _urgency(view: FlowView) -> tuple[int, str]:
