@@ -9,7 +9,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
-import _quickjs
+import quickjs
 
 from benchmarks.deployment import Deployment
 from benchmarks.meter import Figures
@@ -63,7 +63,7 @@ def _bare_seconds(calls: int) -> float:
     """Return the mean CPU time to parse, map and serialize the payload in a fresh context."""
     start = time.process_time()
     for _ in range(calls):
-        context = _quickjs.Context()
+        context = quickjs.Context()
         context.eval(SCRIPT.code)
         context.eval("(text) => JSON.stringify(handler({ payload: JSON.parse(text) }).payload)")(PAYLOAD.decode())
     return (time.process_time() - start) / calls

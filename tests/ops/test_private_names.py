@@ -14,7 +14,6 @@ BOUNDED = {
         "kafka_decoding.py": "_DefaultRecordBatchPy _MemoryRecordsPy",
     },
     "asyncpg": {"address.py": "_transport", "switchover.py": "_transport"},
-    "quickjs-ng": {"engine.py": "_quickjs", "features.py": "_quickjs", "long_numbers.py": "_quickjs"},
 }
 WITH_FALLBACK = {
     "tls_buffers.py": "_pycurl",

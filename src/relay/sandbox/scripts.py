@@ -199,7 +199,7 @@ async def script_pool(limits: WorkerLimits = DEFAULT_LIMITS) -> AsyncIterator[Sc
 
 @cache
 def _has_engine() -> bool:
-    return find_spec("_quickjs") is not None
+    return find_spec("quickjs") is not None
 
 
 async def _call(worker: Worker[Response], request: Request, seconds: float) -> Response:

@@ -16,8 +16,8 @@ import re
 import time
 from contextlib import suppress
 
-import _quickjs  # The `quickjs` wrapper would start a thread, which the seccomp filter would not cover.
 import msgspec
+import quickjs
 
 from relay.domain.transformations.mistakes import property_warnings
 from relay.domain.transformations.script import (
@@ -159,7 +159,7 @@ def _agrees_with_doubles(request: Request, extra_features: frozenset[str], respo
         call_handler = _set_up(context, call, prepare(context, features, call), number_prelude=None)
         _define_handler(context, request.code)
         plain = _read_output(call_handler(), call.max_body_bytes)
-    except _quickjs.JSException, TypeError, ValueError:
+    except quickjs.JSException, TypeError, ValueError:
         return False
     body = call.payload if response.body is None else response.body
     pairs = ((response.properties, plain.properties), (body, plain.body or b""))
@@ -185,7 +185,7 @@ def _run(request: Request, extra_features: frozenset[str], integers: Integers) -
     context = _new_context(features, request.seconds)
     try:
         call_handler = _set_up(context, call, prepare(context, features, call), number_prelude)
-    except (_quickjs.JSException, UnicodeDecodeError) as error:
+    except (quickjs.JSException, UnicodeDecodeError) as error:
         return Response(failure=_ENGINE_LIMITS.get(str(error).partition("\n")[0], _NOT_JSON))
     deadline = time.process_time() + request.seconds
     try:
@@ -207,13 +207,13 @@ def _run(request: Request, extra_features: frozenset[str], integers: Integers) -
             response.body = None  # The original payload is sent.
         if call.is_preview and not response.failure and response.properties != _CANCELED:
             response.warnings = _ignored_properties(context, call)
-    except (_quickjs.JSException, TypeError, ValueError) as error:
+    except (quickjs.JSException, TypeError, ValueError) as error:
         is_late = time.process_time() >= deadline
         response = Response(failure=OUT_OF_TIME if is_late else _describe(str(error), request.code))
     return _with_reports(context, response, has_logs="console" in features, has_warnings=call.is_preview)
 
 
-def _call_strictly(context: _quickjs.Context, call_handler: _quickjs.Object) -> object:
+def _call_strictly(context: quickjs.Context, call_handler: quickjs.Object) -> object:
     """Call the handler. If it caught a BigInt error, raise that error, because its `catch` was meant for bad input."""
     try:
         return call_handler()
@@ -229,7 +229,7 @@ def _adapt_to_large_integers(code: bytes, integers: Integers) -> bytes:
     return with_checked_division(code if integers is Integers.MIXED else with_bigints_as_numbers(code))
 
 
-def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bool, has_warnings: bool) -> Response:
+def _with_reports(context: quickjs.Context, response: Response, *, has_logs: bool, has_warnings: bool) -> Response:
     """Add the logs and warnings that the prelude recorded. Fail instead if the run needed calls into Python."""
     if _is_set(context, "__needsPython"):
         return Response(failure=_NEEDS_PYTHON)
@@ -242,21 +242,21 @@ def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bo
     return response
 
 
-def _ignored_properties(context: _quickjs.Context, call: Call) -> tuple[str, ...]:
+def _ignored_properties(context: quickjs.Context, call: Call) -> tuple[str, ...]:
     """Return warnings about the properties of the handler's result that Relay does not read."""
     context.eval(SOURCES["changed_properties"])(call.properties.decode())
     return tuple(property_warnings(_read_lines(context, "__changed")))
 
 
-def _is_set(context: _quickjs.Context, flag: str) -> bool:
+def _is_set(context: quickjs.Context, flag: str) -> bool:
     try:
         return context.get(flag) is True
-    except _quickjs.JSException, TypeError, ValueError:  # The script replaced it with an unreadable value.
+    except quickjs.JSException, TypeError, ValueError:  # The script replaced it with an unreadable value.
         return False
 
 
-def _new_context(features: frozenset[str], seconds: float) -> _quickjs.Context:
-    context = _quickjs.Context()
+def _new_context(features: frozenset[str], seconds: float) -> quickjs.Context:
+    context = quickjs.Context()
     context.set_memory_limit(MAX_MEMORY_BYTES)
     # The engine cannot call Python while it has a time limit. The kernel's timer still stops such a script.
     if not needs_python(features):
@@ -264,18 +264,18 @@ def _new_context(features: frozenset[str], seconds: float) -> _quickjs.Context:
     return context
 
 
-def _set_up(context: _quickjs.Context, call: Call, prelude: str, number_prelude: str | None) -> _quickjs.Object:
+def _set_up(context: quickjs.Context, call: Call, prelude: str, number_prelude: str | None) -> quickjs.Object:
     """Run the preludes, parse the input, and return a function that calls the handler."""
     exact_json = context.eval(number_prelude) if number_prelude else None
     return context.eval(prelude + SOURCES["setup"])(call.properties.decode(), call.payload.decode(), exact_json)
 
 
-def _define_handler(context: _quickjs.Context, code: bytes) -> None:
+def _define_handler(context: quickjs.Context, code: bytes) -> None:
     with suppress(TypeError, ValueError):  # Python cannot represent the last statement's value, which is unused.
         context.eval(f"\n{code.decode()}")
 
 
-def _hidden_failure(context: _quickjs.Context, features: frozenset[str], deadline: float) -> ScriptFailure | None:
+def _hidden_failure(context: quickjs.Context, features: frozenset[str], deadline: float) -> ScriptFailure | None:
     """Return a limit that the script exceeded although its handler returned."""
     # A promise swallows the engine's interrupt, and the handler then returns with its work half done.
     if time.process_time() >= deadline:
@@ -292,7 +292,7 @@ def _is_unchanged(call: Call, body: bytes) -> bool:
         return False
     # Use a fresh context, because the script may have changed how its own context serializes values.
     number_prelude = exact_prelude(call.payload)
-    call_identity = _set_up(_quickjs.Context(), call, "var handler = (webhook) => webhook;", number_prelude)
+    call_identity = _set_up(quickjs.Context(), call, "var handler = (webhook) => webhook;", number_prelude)
     return body == _read_output(call_identity(), call.max_body_bytes).body
 
 
@@ -327,13 +327,13 @@ def _read_output(output: object, max_body_bytes: int) -> Response:
     return Response(properties, body[: max_body_bytes + 1])
 
 
-def _read_lines(context: _quickjs.Context, name: str) -> tuple[str, ...]:
+def _read_lines(context: quickjs.Context, name: str) -> tuple[str, ...]:
     """Return the strings in the global array `name`, cut to the limits for logs."""
     context.set_memory_limit(2 * MAX_MEMORY_BYTES)  # The script may have left no memory to serialize the array.
     try:
         array = context.get(name)
-        lines = msgspec.json.decode(array.json(), type=list[str]) if isinstance(array, _quickjs.Object) else []
-    except _quickjs.JSException, ValueError, TypeError:
+        lines = msgspec.json.decode(array.json(), type=list[str]) if isinstance(array, quickjs.Object) else []
+    except quickjs.JSException, ValueError, TypeError:
         return (f"{name} is unreadable, because the script changed it.",)
     return tuple(line[:MAX_MESSAGE_LENGTH] for line in lines[:MAX_LOG_LINES])
 

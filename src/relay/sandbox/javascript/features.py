@@ -12,8 +12,8 @@ import re
 from functools import lru_cache
 from pathlib import Path
 
-import _quickjs
 import msgspec
+import quickjs
 
 from relay.domain.transformations.script import MAX_LOG_LINES, MAX_MESSAGE_LENGTH
 from relay.sandbox.javascript.charsets import decode, find_charset
@@ -106,7 +106,7 @@ def used_features(code: bytes) -> frozenset[str]:
     return frozenset(used)
 
 
-def prepare(context: _quickjs.Context, used: frozenset[str], call: Call) -> str:
+def prepare(context: quickjs.Context, used: frozenset[str], call: Call) -> str:
     """Give `context` the modules for the `used` features, and return the code that installs those features.
 
     That code also removes every clock and source of randomness.

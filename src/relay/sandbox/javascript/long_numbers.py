@@ -13,7 +13,7 @@ from decimal import Decimal
 from enum import Enum, auto
 from functools import lru_cache
 
-import _quickjs
+import quickjs
 
 from relay.domain.transformations.script import MAX_MEMORY_BYTES
 
@@ -160,11 +160,11 @@ def _unquoted_integers(data: bytes) -> set[int]:
     return {int(match[0]) for match in matches if data[match.end() : match.end() + 1] not in (b'"', b"\\", b".")}
 
 
-def _compiler() -> _quickjs.Object:
+def _compiler() -> quickjs.Object:
     """Return a function that tells whether its argument is valid JavaScript."""
-    context = _quickjs.Context()
+    context = quickjs.Context()
     context.set_memory_limit(MAX_MEMORY_BYTES)
-    compiles: _quickjs.Object = context.eval(_COMPILES)
+    compiles: quickjs.Object = context.eval(_COMPILES)
     return compiles
 
 

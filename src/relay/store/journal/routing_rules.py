@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from uuid import UUID
 
 import msgspec
-from asyncpg.pgproto import pgproto
 
 from relay.domain.endpoints.source_link import filtered_source
 from relay.domain.events.routing import Rule, RuleSet
@@ -119,8 +118,7 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     changed, removed = [], []
     for change in _CHANGES.decode(row["changes"] or "[]"):
         id_text, tenant, name, patterns, filter_text, channels, source, vendors, skips = change
-        # This is asyncpg's UUID subclass, which queries also return. Each event hashes and encodes it, which runs in C.
-        endpoint = pgproto.UUID(id_text)
+        endpoint = UUID(id_text)
         if patterns is None:  # The endpoint no longer has a rule.
             removed.append((tenant, endpoint))
         else:

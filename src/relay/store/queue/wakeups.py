@@ -17,7 +17,6 @@ from collections.abc import Callable, Collection, Sequence
 from uuid import UUID
 
 import asyncpg
-from asyncpg.pgproto import pgproto
 
 from relay.settings.conninfo import ConnectionString
 from relay.store.db import errors
@@ -140,8 +139,7 @@ def next_pause(previous: float, quiet_seconds: float, *, has_claimed: bool) -> f
 def _endpoints(payload: str) -> Sequence[UUID]:
     """Parse a wake-up's payload. An unknown format gives no endpoints, which stands for any endpoint."""
     try:
-        # This is asyncpg's UUID subclass, which queries also return. It hashes and compares in C.
-        return [pgproto.UUID(text) for text in payload.split()]
+        return [UUID(text) for text in payload.split()]
     except ValueError:
         return ()
 
