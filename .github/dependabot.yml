@@ -16,6 +16,9 @@ updates:
       # These types match the oldest Node.js that the client supports.
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
+      # openapi-typescript requires version 5. The client is compiled with `typescript-7`.
+      - dependency-name: typescript
+        update-types: ["version-update:semver-major"]
 
   - package-ecosystem: docker-compose
     directory: /

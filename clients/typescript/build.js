@@ -1,11 +1,12 @@
 // Build ES modules in dist, and CommonJS in dist/cjs.
 import { spawnSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+
+// The package named `typescript` is version 5, because openapi-typescript requires that.
+const COMPILER = "node_modules/typescript-7/bin/tsc";
 
 function tsc(...options) {
-  const compiler = createRequire(import.meta.url).resolve("typescript/bin/tsc");
-  const { status } = spawnSync(process.execPath, [compiler, ...options], { stdio: "inherit" });
+  const { status } = spawnSync(process.execPath, [COMPILER, ...options], { stdio: "inherit" });
   if (status !== 0) process.exit(status ?? 1);
 }
 

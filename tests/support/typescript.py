@@ -47,5 +47,5 @@ def _built_client(tmp_path_factory):
     shutil.copytree(ROOT / "clients/typescript", source, ignore=ignore, dirs_exist_ok=True)
     (source / "node_modules").symlink_to(modules())
     # test_typescript.py checks the types and the real package, whose build takes several times as long.
-    run(source, node(), modules() / "typescript/bin/tsc", "--noCheck")
+    run(source, node(), modules() / "typescript-7/bin/tsc", "--noCheck")
     return source
