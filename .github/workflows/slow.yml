@@ -18,7 +18,7 @@ jobs:
         include:
           - part: system
             packages: iproute2
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 75
     container:
       image: python:3.14-bookworm
@@ -32,13 +32,16 @@ jobs:
       - uses: ./.github/actions/debian
         with:
           packages: ${{ matrix.packages }}
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           init-shell: none
       - if: matrix.part == 'generators' || matrix.part == 'destinations'
         run: |
           micromamba create --yes --prefix /opt/languages --channel conda-forge go-nocgo=1.27 openjdk=25 maven
-          echo /opt/languages/bin >> "$GITHUB_PATH"
+          # conda-forge has only Maven 3.9.
+          micromamba run --prefix /opt/languages mvn --batch-mode --quiet dependency:unpack \
+            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=/opt -DmarkersDirectory=/opt
+          printf '%s\n' /opt/languages/bin /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH" # The last one comes first.
       - run: make test-slow PART="$PART"
         env:
           PART: ${{ matrix.part }}
@@ -49,7 +52,7 @@ jobs:
       fail-fast: false
       matrix:
         tests: [server, cluster]
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 150
     container:
       image: python:3.14-bookworm
@@ -70,7 +73,7 @@ jobs:
           packages: iproute2 kmod
       - name: Load the legacy firewall, which the engine uses
         run: modprobe --all br_netfilter iptable_filter iptable_mangle iptable_nat
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           init-shell: none
       - if: matrix.tests == 'server'
@@ -80,13 +83,13 @@ jobs:
 
   # Unlike the test servers, the runner is a virtual machine with Ubuntu and the real package registries.
   install:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+      - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
         with:
           python-version-file: .python-version
       - run: sudo ln -s "$(command -v python3.14)" /usr/local/bin/

@@ -1,5 +1,5 @@
 name: Prepare Debian
-description: Prepare a python:3.14-bookworm container for the Makefile. The test tools are Debian 12 packages.
+description: Prepare a python:*-bookworm container for the Makefile. The test tools are Debian 12 packages.
 inputs:
   packages:
     description: More Debian packages to install
@@ -7,7 +7,7 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+    - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
       with:
         node-version: 26
         package-manager-cache: false
