@@ -1,6 +1,7 @@
 """The Makefile repairs a broken virtual environment, reports a failed download, and keeps targets' defaults apart."""
 
 import os
+import re
 import shutil
 import subprocess
 import venv
@@ -67,6 +68,14 @@ def test_tool_that_cannot_be_downloaded_fails_its_target(clone):
     assert result.returncode != 0
     assert "apt-get" in result.stderr
     assert not (clone / ".tools/apache").exists()
+
+
+def test_help_lists_every_target_once():
+    """A target would be left out if its comment named an unknown group."""
+    listing = subprocess.check_output(["make"], cwd=ROOT, env={"PATH": os.environ["PATH"]}, text=True, timeout=60)
+    targets = re.findall(r"^\.PHONY: (.+)$", (ROOT / "Makefile").read_text(), re.MULTILINE)
+
+    assert sorted(re.findall(r"^  make (\S+)", listing, re.MULTILINE)) == sorted(targets)
 
 
 def test_each_target_has_its_own_default_for_seeds():
