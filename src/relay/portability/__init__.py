@@ -1,6 +1,7 @@
-"""Every operating system feature that Linux has and macOS lacks, each with a portable fallback.
+"""Access to what differs between machines: files, processes, sockets, proxies, certificate authorities and libraries.
 
-The modules test for a feature when they use it, and not for a platform. No other package may use these features;
+Some modules use a feature that Linux has and macOS lacks, and have a portable fallback.
+They test for the feature when they use it, and not for a platform. No other package may use these features;
 `tests/portability/test_boundary.py` enforces that.
 
 Without a feature, Relay behaves as follows:

@@ -11,6 +11,7 @@ from relay.api_client import ApiClient
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
 from relay.command_errors import WRONG_USAGE, CommandFailed
+from relay.domain.stakes import Consent
 from relay.wording.kept_requests import NONE_KEPT
 
 if TYPE_CHECKING:
@@ -32,6 +33,12 @@ def fetch_stakes(
         "POST", "/v1/stakes", body={"operation": operation, "id": target, "body": body or {}}
     )
     return shown
+
+
+def required_consent(*, yes: bool) -> Consent | None:
+    if yes:
+        return None
+    return "warns" if is_interactive() else "erases"
 
 
 def as_prompt(stakes: Sequence[StakeShown], question: str) -> str:

@@ -8,7 +8,8 @@
 select greatest(p.turned_off_at - interval '1 minute', p.dismissed_until) as since,
        coalesce(p.enabled_at, clock_timestamp()) + interval '1 second' as until
 from (select * from disabled_periods p0 where p0.endpoint_id = $1 offset 0) p
-where p.turned_off_at is not null and not p.is_recovered and (p.dismissed_until >= p.enabled_at) is not true
+where
+  -- include: is_on_offer
 order by p.disabled_at desc;
 
 -- name: newest_receipts_between
@@ -35,8 +36,9 @@ where not p.is_dismissed;
 select e.tenant, e.id
 from disabled_periods p
 cross join lateral (select * from endpoints e0 where e0.id = p.endpoint_id offset 0) e
-where p.enabled_at is not null
-  and p.turned_off_at is not null and not p.is_recovered and (p.dismissed_until >= p.enabled_at) is not true
+where
+  -- include: is_on_offer
+  and p.enabled_at is not null
   and case when e.removed_at is null and not is_turned_off(e) and is_in_scope(e.tenant, $tenant, $scope)
            -- Leave out a period once retention has removed its events.
            then (select r.id >= first_id_at(p.turned_off_at - interval '1 minute') from receipts r

@@ -18,7 +18,7 @@ $$;
 
 -- Return whether an endpoint gets no new events until a user resumes or pauses it.
 create or replace function is_turned_off(e endpoints) returns boolean language sql immutable as $$
-    select e.status = 'disabled' and e.when_disabled = 'skip' and not is_disabled_by_relay(e) and e.status_cause <> 'paused'
+    select e.status = 'disabled' and e.when_disabled = 'skip' and not stays_subscribed(e)
 $$;
 
 -- Return whether an endpoint would get an event of this type and source, if it were not turned off.
