@@ -36,7 +36,6 @@ HEARTBEAT_CACHE_SECONDS = 0.05
 """How long a missing heartbeat is cached. This check is cheap, and a dispatcher often starts just after a gateway."""
 
 OK = "ok"
-_NO_DISPATCHER = "no dispatcher has"  # Starts both messages about a missing heartbeat.
 
 
 Checks = Mapping[str, str]
@@ -79,7 +78,7 @@ class Readiness:
     async def checks(self) -> Checks:
         """Return `ok` or an error message for each readiness check. Results are cached for a few seconds."""
         checks = await self._all.result()
-        if checks["dispatcher"].startswith(_NO_DISPATCHER):
+        if checks["dispatcher"] != OK and checks["database"] == OK:
             # The heartbeat has a shorter cache, so that a dispatcher that has just started is noticed at once.
             return {**checks, **await self._heartbeat.result()}
         return checks
@@ -139,9 +138,9 @@ class Readiness:
     async def _dispatcher(self) -> str:
         ago = await self._health.seconds_since(DISPATCHER)
         if ago is None:
-            return f"{_NO_DISPATCHER} ever sent a heartbeat; start one with `relay dispatcher`"
+            return "no dispatcher has ever sent a heartbeat; start one with `relay dispatcher`"
         if ago > DISPATCHER_SECONDS:
-            return f"{_NO_DISPATCHER} sent a heartbeat for {ago:.0f} s"
+            return f"no dispatcher has sent a heartbeat for {ago:.0f} s"
         return OK
 
     async def _queue(self) -> str:

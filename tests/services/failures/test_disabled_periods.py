@@ -35,6 +35,19 @@ async def test_only_a_users_disabling_turns_it_off(harness, cause):
     assert (period["turned_off_at"] is not None) is (cause == "manual")
 
 
+@pytest.mark.parametrize("when_disabled", ["skip", "hold"])
+async def test_api_and_database_agree_on_whether_it_is_turned_off(harness, when_disabled):
+    endpoint = await harness.create(when_disabled=when_disabled)
+    assert endpoint["is_turned_off"] is False
+    await disable(harness, endpoint, "manual")
+
+    for cause in StopCause:
+        await harness.sql("update endpoints set status_cause = $1", cause.value)
+        expected = when_disabled == "skip" and cause not in ("failing", "gone", "paused")
+        assert (await harness.send("GET", f"{ENDPOINTS}/{endpoint['id']}")).json()["is_turned_off"] is expected
+        assert await harness.count("endpoints e where is_turned_off(e)") == expected
+
+
 async def test_user_turns_off_what_relay_disabled_and_is_warned(harness):
     endpoint = await harness.create(when_disabled="skip")
     await disable(harness, endpoint, "gone")

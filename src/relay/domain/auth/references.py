@@ -9,7 +9,6 @@ ID_PREFIX = "acct_"
 
 DEFAULT_TENANT = "acct_default"
 
-UNKNOWN_CUSTOMER = "The organization has no customer with that id or uid."
 """The API's error text, by which the CLI tells this 404 from others."""
 
 ALL_TENANTS = "*"

@@ -64,8 +64,8 @@ _LOCALHOST = IPv4Address("127.0.0.1")
 _UNREADABLE_ADDRESS = EgressRejection(
     EgressRejectionReason.UNREADABLE_ADDRESS, "the hostname resolves to an invalid address; check its DNS records"
 )
-_OWN_ADDRESS = EgressRejection(
-    EgressRejectionReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server"
+_OWN_ADDRESS = EgressRejection.of(
+    EgressRejectionReason.OWN_ADDRESS, "the address belongs to Relay itself", "use the address of another server"
 )
 
 
@@ -131,7 +131,7 @@ def check_server(
     url_rejection = _check_scheme_and_port(policy, target)
     if policy.require_https and not tls:
         hint = _https_hint(policy, "unencrypted connections")
-        url_rejection = EgressRejection(EgressRejectionReason.SCHEME, f"the connection must use TLS{hint}")
+        url_rejection = EgressRejection.of(EgressRejectionReason.SCHEME, "the connection must use TLS", hint)
     if addresses is None:
         return _check_target(policy, target, _known_address(target), url_rejection) or target
     return _check_resolved(policy, target, addresses, url_rejection) or target
@@ -190,27 +190,28 @@ def _check_target(
             return _OWN_ADDRESS if is_listed else rejection
     if is_listed:
         return None
-    # Listing the host would help, so suggest that first. A rejection's detail has the form "problem; remedy".
-    problem, _, other_remedy = rejection.detail.partition("; ")
+    # Listing the host would help, so suggest that first.
     remedy = f"for your own server, add {target.host_and_port} to RELAY_EGRESS_ALLOW_HOSTS and restart Relay"
-    return EgressRejection(rejection.reason, f"{problem}; {remedy}; otherwise, {other_remedy}", target.host_and_port)
+    detail = f"{rejection.problem}; {remedy}; otherwise, {rejection.remedy}"
+    return EgressRejection(rejection.reason, detail, target.host_and_port)
 
 
 def _https_hint(policy: EgressPolicy, insecure_option: str) -> str:
     """Suggest turning off RELAY_REQUIRE_HTTPS. A customer gets no hint, because that weakens every tenant's safety."""
     is_for_team = not (policy.public_only or policy.for_customer)
-    return f"; set RELAY_REQUIRE_HTTPS=false to allow {insecure_option}" if is_for_team else ""
+    return f"set RELAY_REQUIRE_HTTPS=false to allow {insecure_option}" if is_for_team else ""
 
 
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
     if policy.require_https and target.scheme != "https":
         hint = _https_hint(policy, "http://")
-        return EgressRejection(EgressRejectionReason.SCHEME, f"the URL must start with https://{hint}")
+        return EgressRejection.of(EgressRejectionReason.SCHEME, "the URL must start with https://", hint)
     if policy.allowed_ports is not None and target.port not in policy.allowed_ports:
         allowed = ", ".join(map(str, sorted(policy.allowed_ports))) or "none"
         hint = "use one of these" if policy.public_only else "RELAY_ALLOWED_PORTS allows"
-        detail = f"port {target.port} is not allowed; {hint}: {allowed}"
-        return EgressRejection(EgressRejectionReason.PORT, detail)
+        return EgressRejection.of(
+            EgressRejectionReason.PORT, f"port {target.port} is not allowed", f"{hint}: {allowed}"
+        )
     return None
 
 
@@ -255,11 +256,11 @@ def _allows(network: Network, special: SpecialRange, address: Address) -> bool:
 
 def _reject(special: SpecialRange) -> EgressRejection:
     # Report the range and not the address, so that tenants cannot probe internal DNS.
-    detail = f"the address is in {special.network} ({special.name}); use a public address"
+    remedy = "use a public address"
     if special.reason not in NEVER_ALLOWED:
-        detail += ", or ask the operator to allow it with RELAY_EGRESS_ALLOW_CIDRS"
+        remedy += ", or ask the operator to allow it with RELAY_EGRESS_ALLOW_CIDRS"
     if special.reason is EgressRejectionReason.METADATA:
-        detail += ", which must list this exact address as a /32 or /128"
+        remedy += ", which must list this exact address as a /32 or /128"
     if special.reason in ALLOWED_IN_DEVELOPMENT:
-        detail += ", or set RELAY_ALLOW_PRIVATE_ENDPOINTS=true on a development machine"
-    return EgressRejection(special.reason, detail)
+        remedy += ", or set RELAY_ALLOW_PRIVATE_ENDPOINTS=true on a development machine"
+    return EgressRejection.of(special.reason, f"the address is in {special.network} ({special.name})", remedy)

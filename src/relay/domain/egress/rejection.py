@@ -43,3 +43,10 @@ class EgressRejection:
     detail: str
     # The entry of RELAY_EGRESS_ALLOW_HOSTS that would allow the destination, if any.
     missing_entry: str | None = None
+    # The parts of `detail`, if that setting may lift the rejection.
+    problem: str = ""
+    remedy: str = ""
+
+    @classmethod
+    def of(cls, reason: EgressRejectionReason, problem: str, remedy: str) -> EgressRejection:
+        return cls(reason, f"{problem}; {remedy}" if remedy else problem, problem=problem, remedy=remedy)

@@ -48,7 +48,8 @@ class Retries:
             except (ApiError, NoResponse) as error:
                 failures += 1
                 requested = error.retry_after_seconds if isinstance(error, ApiError) else 0
-                cause = str(error).partition(". ")[0]  # Drop the advice, which is for a final failure.
+                # The error's own text has advice, which is for a final failure.
+                cause = f"Relay returned {error.status}" if isinstance(error, ApiError) else "Relay did not respond"
                 if not (self._is_worth_retrying(error) and self.wait(failures, cause, requested)):
                     raise
             else:

@@ -74,16 +74,16 @@ def _organization_findings(organizations: Mapping[str, CustomerActivity]) -> Fin
 
 
 def _finding(scope: str, activity: CustomerActivity) -> Finding:
-    summary = f"In {scope}, {_describe(activity)}."
+    summary = f"In {scope}, {_describe(activity)}"
     if not activity.is_widespread:
-        return warning(CHECK, f"{summary} See `relay endpoints list --tenant '*'`.", note=summary.removesuffix("."))
+        return warning(CHECK, f"{summary}. See `relay endpoints list --tenant '*'`.", note=summary)
     _, advice, command = describe_widespread_failure(activity)
     error = activity.common_error
     # Be more specific if Relay knows of local causes for the most common error.
     for errors, causes in _LOCAL_CAUSES.items():
         if activity.shared_symptom and error and error in errors:
             advice = f"{cause(error).label}. The cause may be on your side. Check {causes}, then recover."
-    return failure(CHECK, f"{summary} {advice} Run `{command}`.")
+    return failure(CHECK, f"{summary}. {advice} Run `{command}`.")
 
 
 def _describe(activity: CustomerActivity) -> str:

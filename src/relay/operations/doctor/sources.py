@@ -9,9 +9,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from relay.app.installation import one_line
-from relay.domain.endpoints.operational import OperationalEvents, subscription_warnings
-from relay.domain.endpoints.routing_warnings import EndpointRouting, link_warnings
-from relay.domain.vendors.setup import read_endpoint_routing
 from relay.operations.doctor.documents import Documents, until_timeout
 from relay.operations.doctor.findings import (
     MAX_LISTED,
@@ -77,26 +74,12 @@ async def diagnose_flows(api: Documents, tenants: Sequence[str | None]) -> Findi
 
 
 def subscription_findings(endpoints: Sequence[EndpointShown]) -> Findings:
-    """Report the endpoints' warnings about a deleted source or about operational events.
-
-    They are not among any source's warnings. The API returns an endpoint's warnings as plain text, so this function
-    builds the possible texts and looks for them.
-    """
+    """Report the endpoints' warnings about a deleted source or about operational events. No source has these."""
     findings = []
     for endpoint in endpoints:
-        possible = _possible_warnings(read_endpoint_routing(endpoint))
-        texts = [text for text in possible if text in endpoint["warnings"]]
+        texts = endpoint.get("subscription_warnings", ())
         findings += [_finding(endpoint["tenant"], f"{endpoint['name']}: {text}") for text in texts]
     return _shortened(findings)
-
-
-def _possible_warnings(endpoint: EndpointRouting) -> list[str]:
-    """Return the warnings that the endpoint would have without its source, or under any `OperationalEvents` setting."""
-    about_deleted_source = map(str, link_warnings(endpoint, None))
-    about_subscription = []
-    for setting in OperationalEvents:
-        about_subscription += subscription_warnings(endpoint, setting)
-    return [*about_deleted_source, *dict.fromkeys(about_subscription)]
 
 
 def _source_findings(tenant: str, source: str, warnings: Sequence[str]) -> list[Finding]:

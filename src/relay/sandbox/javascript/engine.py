@@ -126,7 +126,7 @@ def _run_keeping_digits(request: Request, extra_features: frozenset[str], deadli
     mixed = _run(remaining(), extra_features, Integers.MIXED)
     # A script that was written for BigInts may differ from Node.js on purpose, and may catch BigInt errors.
     is_for_bigints = knows_bigints(request.code) and not mixed.failure
-    if _has_unrelated_failure(mixed) or (is_for_bigints and _CAUGHT_BIGINT not in mixed.warnings):
+    if _has_unrelated_failure(mixed) or (is_for_bigints and not mixed.caught_bigint):
         return mixed
     # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
     if _agrees_with_doubles(remaining(), extra_features, mixed):
@@ -234,6 +234,7 @@ def _with_reports(context: quickjs.Context, response: Response, *, has_logs: boo
     if _is_set(context, "__needsPython"):
         return Response(failure=_NEEDS_PYTHON)
     if _is_set(context, "__caughtBigInt") and not response.failure:
+        response.caught_bigint = True
         response.warnings += (_CAUGHT_BIGINT,)
     if has_logs:
         response.logs = _read_lines(context, "__logs")

@@ -44,3 +44,4 @@ class Response(msgspec.Struct, array_like=True):
     logs: tuple[str, ...] = ()
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
+    caught_bigint: bool = False  # Whether the script caught an error from calculating with a large integer.

@@ -5,7 +5,7 @@ Fields for scalar options are generated from their declarations in `EndpointConf
 
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
+from pydantic import Field, computed_field
 
 from relay.domain.delivery.backoff import RetryPolicy, planned_retries
 from relay.domain.delivery.headers import mask_headers
@@ -24,6 +24,7 @@ from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.endpoints.signing import signed_endpoint_id
 from relay.domain.ids import ENDPOINT, write
+from relay.domain.warnings import WarningCode, coded
 from relay.services.customer_uids import TenantUid
 from relay.services.endpoints.credentials.models import OAuth2Shown, TlsShown, shown_model, shown_values
 from relay.services.endpoints.filters.models import WARNINGS_HELP
@@ -118,6 +119,9 @@ class EndpointShown(ResponseModel, _OptionTypes):
     )
     state: EndpointState
     state_reason: str | None
+    is_turned_off: bool = Field(
+        description="Whether it is disabled with `skip` and keeps no new events for a recovery."
+    )
     health: HealthStatus
     failing_since: Timestamp | None = Field(description=FAILING_SINCE_HELP)
     last_error: str | None = Field(description=LAST_ERROR_HELP)
@@ -131,6 +135,12 @@ class EndpointShown(ResponseModel, _OptionTypes):
     created_at: Timestamp
     updated_at: Timestamp
     warnings: list[WarningText] = Field(description=WARNINGS_HELP, examples=[[]])
+
+    @computed_field(examples=[[]])  # type: ignore[prop-decorator]  # mypy supports no decorator above `property`
+    @property
+    def subscription_warnings(self) -> list[str]:
+        """The `warnings` about a source that does not exist, or about a subscription to Relay's own events."""
+        return [str(warning) for warning in self.warnings if coded(warning).code == WarningCode.SUBSCRIPTION]
 
     @classmethod
     def of(cls, endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> EndpointShown:
@@ -213,6 +223,7 @@ def _fields(endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> dict[st
         "rotation_warning": describe_rotation(deps, endpoint),
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
+        "is_turned_off": endpoint.is_turned_off,
         **health_fields(endpoint.health),
         "closed_by": endpoint.closed_by,
         "opens_at": timestamps.write_optional(endpoint.opens_at),

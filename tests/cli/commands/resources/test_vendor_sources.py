@@ -250,6 +250,17 @@ def test_exported_source_takes_its_secret_from_a_variable(shell):
     assert post(source, b"two") == 200
 
 
+@pytest.mark.parametrize(("field", "is_cause"), [("ack: response", True), ("burst: -1", False)])
+def test_an_error_names_only_the_unset_variables_of_its_field(shell, field, is_cause):
+    config = f"endpoints:\n  masked:\n    url: {URL}\n    secret: ${{MASKED_SECRET:-***}}\n    {field}\n"
+    if not is_cause:
+        shell.run("endpoints", "create", URL, "--name", "masked")
+    done = shell.run("apply", "-", stdin=config.encode())
+    shell.run("endpoints", "delete", "masked", "--yes")
+    assert done.returncode != 0
+    assert (b"MASKED_SECRET" in done.stderr) is is_cause
+
+
 def test_update_adds_a_handler_that_the_list_finds_by_source(shell):
     shell.run("sources", "create", "later", "--provider", "github")
     for _ in range(2):

@@ -98,6 +98,17 @@ async def test_a_corrected_secret_continues_a_retry_that_ran_out_of_time(harness
     assert len(await harness.relay.sql("select from deliveries")) == 2
 
 
+@pytest.mark.parametrize(("secret", "mark"), [("right", "data-good-news"), ("still wrong", "data-warning")])
+async def test_a_retry_is_a_warning_only_if_a_request_is_still_rejected(harness, admin, secret, mark):
+    setup = await start(admin)
+    await save_secret(admin, setup, "wrong")
+    await post_from_github(harness, admin, setup)
+
+    saved = await save_secret(admin, setup, secret)
+
+    assert [each for each in ("data-good-news", "data-warning") if each in saved.markup] == [mark]
+
+
 async def test_a_handlers_url_in_another_spelling_is_a_duplicate(admin):
     setup = await ready_for_events(admin)
     assert "url-error" in (await add_handler(admin, setup, "HTTPS://Example.com/hook")).values("id")

@@ -88,7 +88,7 @@ class Variables:
         self._references: dict[str, str] = {}  # The `${NAME}` that each value came from.
         self._paths: set[Path] = set()  # The fields that use a variable, and their ancestors.
         self._parsed: set[Path] = set()  # The fields whose expanded text became another type.
-        self._unset: dict[Path, list[str]] = {}  # The optional variables without a value, by entry.
+        self._unset: dict[Path, list[str]] = {}  # The optional variables without a value, by field.
         self.warnings: list[str] = []
 
     def expand(self, document: Document) -> Document:
@@ -122,9 +122,9 @@ class Variables:
         # One variable can supply a whole list or object, and with it all the values inside.
         return any(path[:end] in self._parsed for end in range(len(path)))
 
-    def unset_in(self, entry: Path) -> list[str]:
-        """Return the optional variables without a value in an entry, such as `("endpoints", "ledger")`."""
-        return self._unset.get(entry, [])
+    def unset_at(self, field: Path) -> list[str]:
+        """Return the optional variables without a value in a field, such as `("endpoints", "ledger", "headers")`."""
+        return [name for path, names in self._unset.items() if path[: len(field)] == field for name in names]
 
     def redact(self, message: str) -> str:
         """Replace each variable's value with its reference, unless it is only part of a word."""
@@ -170,7 +170,7 @@ class Variables:
         # A secret that was read from a file often ends with a line break.
         value = self._environment.get(name, "").rstrip("\r\n")
         if not value and match["optional"]:
-            self._unset.setdefault(path[:2], []).append(name)
+            self._unset.setdefault(path, []).append(name)
             return MASK
         if not value:
             raise InvalidFile(f"The variable {name} is unset or empty. Set it, or write $${{ for a literal ${{.", line)

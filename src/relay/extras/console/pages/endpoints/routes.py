@@ -27,7 +27,6 @@ from relay.services.endpoints.deliveries import DeliveryQuery, list_deliveries
 from relay.services.endpoints.health import get_endpoint_health, summarize_endpoints
 from relay.services.endpoints.responses import EndpointPage
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
-from relay.services.endpoints.stakes import is_turned_off
 from relay.services.endpoints.transformations.service import may_transform
 from relay.services.receipts.service import get_payload_starts
 from relay.services.recoveries.service import is_disabled_by_user
@@ -111,7 +110,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         offers=await load_offers(
             visit.client, endpoint, was_repaired=flash_code(visit.query(FLASH_PARAMETER)) in _AFTER_REPAIR
         ),
-        why=view.blocked_reason(endpoint, is_turned_off=await is_turned_off(visit.client, endpoint_id)),
+        why=view.blocked_reason(endpoint),
         backlog=await find_limited_backlog(visit.client, endpoint.id),
         is_recoverable=is_recoverable,
         primary=view.primary_action(endpoint, health),
