@@ -25,7 +25,7 @@ async def measure(relay: Deployment, *, pages: int) -> Figures:
     streams = []
     for url in itertools.islice(itertools.cycle(("", "tail", f"receipts/{receipt}")), pages):
         session = await sign_in(relay, relay.key)
-        (stream,) = re.findall('sse-connect="([^"]+)"', await get_page(relay, f"/console/{url}", session))
+        (stream,) = re.findall('data-stream="([^"]+)"', await get_page(relay, f"/console/{url}", session))
         streams.append(asyncio.create_task(get_page(relay, unescape(stream), session)))
         relay.stack.callback(streams[-1].cancel)
     await asyncio.sleep(relay.seconds(3))

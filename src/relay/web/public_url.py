@@ -24,7 +24,7 @@ _BATCHES = ("/v1/events", "/v1/events/batch")
 _ROOT_PATH = re.compile(rb"^(?=/(?!/))")  # The start of "/console", but not of "//example.com".
 _IN_HEADER = {b"location": _ROOT_PATH, b"hx-redirect": _ROOT_PATH, b"set-cookie": re.compile(rb"; Path=(?=/)")}
 # Matches ` href="` and similar attributes before such a path.
-_IN_MARKUP = re.compile(rb'\s(?:href|src|action|formaction|hx-get|hx-post|sse-connect|data-url|data-base)="(?=/(?!/))')
+_IN_MARKUP = re.compile(rb'\s(?:href|src|action|formaction|hx-get|hx-post|data-stream|data-url|data-base)="(?=/(?!/))')
 _IN_PROBLEM = re.compile(rb'"type":"(?=/docs#)')
 
 

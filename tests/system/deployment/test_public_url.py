@@ -8,8 +8,10 @@ from urllib.parse import urldefrag, urljoin
 
 import httpx
 import pytest
+from playwright.async_api import expect
 
 from relay_client import Relay
+from tests.support.browser import TIMEOUT_MS, find_browser, monitored, running_browser
 from tests.support.installation import NO_CA_CONTEXT, api, free_port
 from tests.support.servers.nginx import proxy
 from tests.support.servers.receiver import Receiver
@@ -21,7 +23,7 @@ PROXIES = {
     "strips the prefix and replaces Host": "proxy_pass {gateway}/;",
     "keeps both": "proxy_pass {gateway}; proxy_set_header Host $http_host;",
 }
-FOLLOWED = {"href", "src", "hx-get", "sse-connect", "data-url"}
+FOLLOWED = {"href", "src", "hx-get", "data-stream", "data-url"}
 
 
 @pytest.fixture(scope="module")
@@ -121,6 +123,28 @@ def test_console_stays_under_the_prefix(relay, browser):
     assert submit(browser, customers, "portal").url.path == f"{PREFIX}/portal/acct_acme"
     submit(browser, customers, "sign-out")
     assert "hx-redirect" in browser.get("console/", headers={"hx-request": "true"}).headers
+
+
+@pytest.mark.slow
+async def test_form_outlives_its_session_under_the_prefix(relay, tmp_path):
+    async with (
+        proxy(tmp_path, relay.port, PREFIX, PROXIES["keeps both"].format(gateway=relay.gateway)),
+        running_browser(find_browser(tmp_path), tmp_path) as chromium,
+        monitored(chromium, relay.origin) as monitor,
+    ):
+        page = await monitor.context.new_page()
+        await page.goto(f"{relay.url}/console/")
+        await page.get_by_label("API key").fill(relay.key)
+        await page.get_by_role("button", name="Sign in").click()
+        await page.locator(".live-part[data-state=live]").wait_for()
+        await page.goto(f"{relay.url}/console/endpoints/new")
+        await page.fill("#url", "https://example.com/typed")
+        await monitor.context.clear_cookies()
+        await page.get_by_role("button", name="Create endpoint").click()
+        await expect(page.locator("#failure a")).to_have_attribute(
+            "href", f"{PREFIX}/console/sign-in", timeout=TIMEOUT_MS
+        )
+        assert await page.input_value("#url") == "https://example.com/typed"
 
 
 def test_portal_stays_under_the_prefix(relay, browser):

@@ -14,7 +14,7 @@ TENANT = "tenant"
 # Users' text cannot match these patterns, because templates escape its quotes and angle brackets.
 # The groups are the start of an attribute, such as ` href="`, and a console URL other than an asset or sign-out.
 _URL_ATTRIBUTE = re.compile(
-    r'(\s(?:href|action|formaction|hx-get|hx-post|sse-connect|data-url)=")'
+    r'(\s(?:href|action|formaction|hx-get|hx-post|data-stream|data-url)=")'
     r'(/console/(?!static/|sign-out)[^"]*)'
 )
 _GET_FORM = re.compile(r'<form\s[^>]*\bmethod="get"[^>]*>')

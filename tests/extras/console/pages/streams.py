@@ -12,7 +12,7 @@ from starlette.types import Message
 from tests.extras.console.harness import HOST, ConsoleHarness, Page
 from tests.gateway.api.harness import DEADLINE
 
-_LIVE = re.compile(r'sse-connect="([^"]*)"')
+_LIVE = re.compile(r'data-stream="([^"]*)"')
 _RECEIPT = re.compile(r'data-receipt="(rcp_[0-9a-f]{32})"')
 
 

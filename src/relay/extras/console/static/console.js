@@ -1,64 +1,101 @@
-// Live sections and incomplete lists. Every page also works without JavaScript.
+// Background requests, live sections and incomplete lists. Every page also works without JavaScript.
 
-// An EventSource for htmx that is connected only while its tab is visible. Browsers allow six connections per host
+// An error page must not replace any part of the page, and a response's scripts must not run. htmx's `noSwap` option
+// is not enough, because it lets out-of-band swaps through.
+document.addEventListener("htmx:before:swap", (event) => {
+  const { ctx, tasks } = event.detail;
+  if (ctx.response?.status >= 400) return event.preventDefault();
+  for (const { fragment } of tasks) fragment.querySelectorAll("script").forEach((script) => script.remove());
+});
+
+// Replaces a section's content, and preserves its open details, tabs, scroll positions and keyboard focus.
+const replaceContent = (section, html) => {
+  const nameOf = (each) => each.dataset.key ?? each.dataset.copy ?? each.getAttribute("href") ?? each.getAttribute("aria-label");
+  const found = (selector) => [...section.querySelectorAll(selector)];
+  const open = new Map(found("details[data-key]").map((each) => [each.dataset.key, each.open]));
+  const tabs = found("input[data-key]:checked").map(nameOf);
+  const SCROLLING = ":is(.scroll, pre)[aria-label]";
+  const scrolled = new Map(found(SCROLLING).map((each) => [nameOf(each), [each.scrollLeft, each.scrollTop]]));
+  const focused = section.contains(document.activeElement) ? nameOf(document.activeElement) : null;
+  // Several links may have the same target.
+  const sameName = () => found("a, button, input, summary, [tabindex]").filter((each) => nameOf(each) === focused);
+  const nth = sameName().indexOf(document.activeElement);
+
+  // With no settle delay, htmx has changed the page when this call returns.
+  htmx.swap({ text: html, target: section, sourceElement: section });
+
+  for (const each of found("details[data-key]")) each.open = open.get(each.dataset.key) ?? each.open;
+  for (const each of found("input[data-key]")) each.checked ||= tabs.includes(nameOf(each));
+  for (const each of found(SCROLLING)) each.scrollTo(...scrolled.get(nameOf(each)) ?? [0, 0]);
+  if (focused) (sameName()[nth] ?? sameName()[0])?.focus({ preventScroll: true });
+};
+
+// The element in live.html. It is connected only while its tab is visible. Browsers allow six connections per host
 // across all tabs, so six open streams would block the next page load.
-class Stream extends EventTarget {
-  #url;
-  #source = null;
-  #names = new Set();
+class LivePart extends HTMLElement {
+  static #FIRST_RETRY_MS = 500;
+  static #MAX_RETRY_MS = 64000;
+  #source;
+  #retryTimer;
+  #retryMs = LivePart.#FIRST_RETRY_MS;
 
-  constructor(url) {
-    super();
-    this.#url = url;
+  connectedCallback() {
     document.addEventListener("visibilitychange", this.#syncWithVisibility);
     this.#syncWithVisibility();
   }
 
-  get readyState() { return this.#source?.readyState ?? EventSource.CONNECTING; }
+  disconnectedCallback() { this.#stop(); }
 
-  addEventListener(name, listener) {
-    super.addEventListener(name, listener);
-    this.#names.add(name);
-    this.#source?.addEventListener(name, this.#forward);
+  #stop() {
+    document.removeEventListener("visibilitychange", this.#syncWithVisibility);
+    this.#close();
   }
 
-  close() {
-    document.removeEventListener("visibilitychange", this.#syncWithVisibility);
+  #close() {
+    clearTimeout(this.#retryTimer);
     this.#source?.close();
   }
 
   #syncWithVisibility = () => {
-    this.#source?.close();
-    this.#source = document.hidden ? null : this.#connect();
+    this.#close();
+    if (!document.hidden) this.#connect();
   };
 
   #connect() {
-    const source = new EventSource(this.#url);
-    source.onopen = (event) => this.onopen(event);
-    source.onerror = (event) => {
-      if (source.readyState === EventSource.CLOSED) this.close();
-      this.onerror(event);
+    const source = this.#source = new EventSource(this.dataset.stream);
+    source.onopen = () => {
+      this.#retryMs = LivePart.#FIRST_RETRY_MS;
+      this.#showState("live");
     };
-    for (const name of this.#names) source.addEventListener(name, this.#forward);
-    return source;
+    source.onerror = () => {
+      this.#showState("reconnecting");
+      // The browser reconnects after a lost connection, but not after an error response.
+      if (source.readyState !== EventSource.CLOSED) return;
+      this.#retryTimer = setTimeout(this.#syncWithVisibility, this.#retryMs);
+      this.#retryMs = Math.min(2 * this.#retryMs, LivePart.#MAX_RETRY_MS);
+    };
+    source.addEventListener("state", ({ data }) => this.#showState(data));
+    source.addEventListener("over", () => {
+      this.#stop();
+      this.#showState("ended");
+      // If the session has ended, the page's URL responds with a redirect to sign-in.
+      htmx.ajax("GET", this.dataset.url, { source: this, swap: "none" });
+    });
+    for (const section of this.querySelectorAll("[data-updated-by]")) {
+      source.addEventListener(section.dataset.updatedBy, ({ data }) => {
+        const update = new CustomEvent("relay:update", { detail: data, cancelable: true });
+        if (section.dispatchEvent(update)) replaceContent(section, data);
+      });
+    }
   }
 
-  #forward = ({ type, data }) => this.dispatchEvent(new MessageEvent(type, { data }));
+  #showState(state) {
+    this.querySelector("[data-live]").textContent = state;
+    this.dataset.state = ["live", "ended"].includes(state) ? state : "stale";
+  }
 }
-htmx.createEventSource = (url) => new Stream(url);
-
-// Show each live section's connection state, and mark the section while it may be stale.
-const showState = (part, state) => {
-  part.querySelector("[data-live]").textContent = state;
-  part.dataset.state = ["live", "ended"].includes(state) ? state : "stale";
-};
-const states = { "htmx:sseOpen": "live", "htmx:sseError": "reconnecting", "htmx:sseClose": "ended" };
-for (const [name, state] of Object.entries(states)) {
-  document.addEventListener(name, (event) => showState(event.target, state));
-}
-document.addEventListener("htmx:sseMessage", ({ target }) => {
-  if (target.matches("[data-live]")) showState(target.closest(".live-part"), target.textContent);
-});
+// Wait for htmx and the page's own script, which an update may need.
+document.addEventListener("DOMContentLoaded", () => customElements.define("live-part", LivePart));
 
 // The server sends a receipt only when it changes, so count down to the next attempt here. Measure the time elapsed
 // since the server's timestamp, because the local clock may be wrong.
@@ -85,29 +122,6 @@ setInterval(countDown, 1000);
 // An event's list of deliveries scrolls, so bring the selected one into view.
 const selectedDelivery = document.querySelector(".deliveries [aria-current]");
 selectedDelivery?.closest(".scroll").scrollTo(0, selectedDelivery.offsetTop - 2 * selectedDelivery.offsetHeight);
-
-// Preserve open details, tabs, scroll positions and keyboard focus when a live section is replaced.
-const nameOf = (each) => each.dataset.key ?? each.dataset.copy ?? each.getAttribute("href") ?? each.getAttribute("aria-label");
-document.addEventListener("htmx:sseBeforeMessage", (event) => {
-  const part = event.target;
-  if (!part.matches("[data-keeps]")) return;
-  // A message may also replace the section's siblings, with out-of-band swaps.
-  const found = (selector) => [...part.parentElement.querySelectorAll(selector)];
-  const open = new Map(found("details[data-key]").map((each) => [each.dataset.key, each.open]));
-  const tabs = found("input[data-key]:checked").map(nameOf);
-  const SCROLLING = ":is(.scroll, pre)[aria-label]";
-  const scrolled = new Map(found(SCROLLING).map((each) => [nameOf(each), [each.scrollLeft, each.scrollTop]]));
-  const focused = part.parentElement.contains(document.activeElement) ? nameOf(document.activeElement) : null;
-  // Several links may have the same target.
-  const sameName = () => found("a, button, input, summary, [tabindex]").filter((each) => nameOf(each) === focused);
-  const nth = sameName().indexOf(document.activeElement);
-  part.addEventListener("htmx:sseMessage", () => {
-    for (const each of found("details[data-key]")) each.open = open.get(each.dataset.key) ?? each.open;
-    for (const each of found("input[data-key]")) each.checked ||= tabs.includes(nameOf(each));
-    for (const each of found(SCROLLING)) each.scrollTo(...scrolled.get(nameOf(each)) ?? [0, 0]);
-    if (focused) (sameName()[nth] ?? sameName()[0])?.focus({ preventScroll: true });
-  }, { once: true });
-});
 
 const PAGE_TIMEOUT_MS = 60000;
 continueList((url) => fetch(url, { signal: AbortSignal.timeout(PAGE_TIMEOUT_MS) })

@@ -21,7 +21,7 @@
 
   let loading = new AbortController();
   const fill = (html, receipt) => {
-    htmx.swap(content, html, { swapStyle: "innerHTML" });
+    htmx.swap({ text: html, target: content, sourceElement: content });
     content.dataset.shows = receipt;
     content.removeAttribute("aria-busy");
     panel.scrollTop = 0;
@@ -106,9 +106,9 @@
       }
     });
   };
-  byId("updates")?.addEventListener("htmx:sseBeforeMessage", (event) => {
+  byId("updates")?.addEventListener("relay:update", (event) => {
     event.preventDefault();
-    const update = new DOMParser().parseFromString(event.detail.data, "text/html").body;
+    const update = new DOMParser().parseFromString(event.detail, "text/html").body;
     const body = results.querySelector("tbody"), fresh = [...update.querySelectorAll("tr[data-receipt]")];
     if (body && fresh.length) {
       merge(body, fresh);
@@ -135,7 +135,7 @@
       return location.assign(url);
     }
     event.target.ariaChecked = "false";
-    htmx.swap(byId("updates").parentElement, "", { swapStyle: "delete" });
+    byId("updates").parentElement.remove();
     document.querySelector("input[name=live]").remove();
     for (const link of document.querySelectorAll(".events-page a[href*='live=on']")) {
       const query = new URLSearchParams(link.search);

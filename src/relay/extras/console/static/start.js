@@ -2,7 +2,9 @@
 history.replaceState(null, "", location.href);
 
 // A test event is sent in the background, so that the secret stays on the page. Show a failure as a page.
-document.addEventListener("htmx:responseError", ({ target }) => target.matches("#start form") && target.submit());
+document.addEventListener("htmx:response:error", ({ detail: { ctx } }) => {
+  if (ctx.sourceElement.matches("#start form")) ctx.sourceElement.submit();
+});
 
 // Not every browser opens a folded section when a link points into it.
 document.addEventListener("click", ({ target }) => {

@@ -2,7 +2,8 @@
 (() => {
   const TIMEOUT_MS = 120000;
   const NO_RESPONSE = "Relay did not respond, so this may not have been saved. Check your connection and try again.";
-  const SIGN_IN = "/console/sign-in";
+  // The link to the overview has the public URL's path prefix.
+  const SIGN_IN = `${document.querySelector("a.brand").pathname}sign-in`;
 
   const parse = (text) => new DOMParser().parseFromString(text, "text/html");
 
@@ -55,8 +56,8 @@
   document.addEventListener("input", ({ target }) => {
     if (target.form?.matches("[method=post]")) editedForm = target.form;
   });
-  document.addEventListener("htmx:beforeOnLoad", (event) => {
-    if (!editedForm?.isConnected || !event.detail.xhr.getResponseHeader("hx-redirect")?.startsWith(SIGN_IN)) return;
+  document.addEventListener("htmx:after:request", (event) => {
+    if (!editedForm?.isConnected || !event.detail.ctx.hx.redirect?.startsWith(SIGN_IN)) return;
     event.preventDefault();
     if (!editedForm.querySelector("#failure")) addError(editedForm, null, ...sessionEnded());
   });
@@ -86,7 +87,8 @@
     await loadAssets(page);
     document.title = page.title;
     document.body.className = page.body.className;
-    htmx.swap(document.body, page.body.innerHTML, { swapStyle: "innerHTML", settleDelay: 0 });
+    document.body.innerHTML = page.body.innerHTML;
+    htmx.process(document.body);
     await Promise.resolve(); // ui.js enhances the new fields first.
     document.dispatchEvent(new Event("relay:shown"));
     if (unsavedForm) editedForm = returnedForms.keepEntries(unsavedForm);
