@@ -32,7 +32,7 @@ PORTAL_PATHS = ("event-types/invoice.paid", "openapi.json")
 EXPECTED_WARNINGS = {
     "pin": "To apply the new default, run",
     "default": "Keep publishing to those channels",
-    "leave": "main would no longer get|Relay will still send",  # The second appears if an old event is on its way.
+    "leave": "main would no longer get|will still get",  # The second appears if an old event is on its way.
 }
 """The guide follows or explains the first two. The reader ignores only the last."""
 

@@ -110,7 +110,7 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
     The client switches tenants only if `tenant` is `*` or names the owner. Otherwise the caller stays in its current
     tenant, so other tenants' resources return 404.
     """
-    unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant)
+    unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant, is_page=ctx.client.is_page)
     if tenant is None:
         return unchanged
     widest = ctx.widest_scope

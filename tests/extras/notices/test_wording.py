@@ -130,14 +130,14 @@ def test_longest_notices_fit_in_a_chat_message(number, uid):
         ("https://a.example/in/9f8a7b6c5d4e?t=hunter2", None, ["https://a.example/in/***?t=***"]),
         ("https://a.example/in", "Orders\nand refunds", ["https://a.example/in", "Orders and refunds"]),
         ("", "Orders", ["Orders"]),
-        ("", None, ["a-9ca10f"]),
+        ("", None, ["a.example-9ca10f"]),
     ],
 )
 def test_endpoint_is_named_as_a_customer_knows_it(url, description, shown):
-    endpoint = WatchedEndpoint(uuid4(), "a-9ca10f", "acct_ada", "Ada", url, description)
+    endpoint = WatchedEndpoint(uuid4(), "a.example-9ca10f", "acct_ada", "Ada", url, description)
     text = write(CUSTOMER, Kind.ENDPOINT_FAILING, endpoint).text
     assert all(text.count(each) == 1 for each in shown)
-    assert ("a-9ca10f" in text) == ("a-9ca10f" in shown)
+    assert ("a.example-9ca10f" in text) == ("a.example-9ca10f" in shown)
 
 
 @pytest.mark.parametrize("kind", [Kind.ENDPOINT_DISABLED, Kind.ENDPOINT_RECOVERED])

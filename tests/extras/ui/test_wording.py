@@ -12,8 +12,9 @@ from relay.wording.durations import format_duration
     [
         ("Billing", "ledger", "https://example.com/hooks", "Billing"),
         ("", "ledger", "https://example.com/hooks", "ledger"),
-        ("", "example-com-9ca10f", "https://example.com/hooks", "example.com/hooks"),
-        ("", "example-com-9ca10f", "https://example.com/hooks?token=abc", "example.com/hooks?token=***"),
+        ("", "orders-202401", "https://example.com/hooks", "orders-202401"),
+        ("", "example.com-9ca10f", "https://example.com/hooks", "example.com/hooks"),
+        ("", "example.com-9ca10f", "https://example.com/hooks?token=abc", "example.com/hooks?token=***"),
         ("", "slack-9ca10f", "slack://T0123/B0456", "slack://T0123/B0456"),
         ("", "pull-9ca10f", "", "pull-9ca10f"),
     ],

@@ -138,7 +138,8 @@ async def test_one_statement_reads_what_several_would(harness, monkeypatch, endi
     in_one = await harness.receipts.get(TENANT, key)
 
     assert show_receipt(in_one, confirmed_by_commit=True) == show_receipt(in_several, confirmed_by_commit=True)
-    assert diagnose(in_one, in_one.evidence) == diagnose(in_several, in_several.evidence)
+    first, second = (diagnose(each, each.evidence, lambda _, name: name) for each in (in_one, in_several))
+    assert first == second
 
 
 async def test_organization_finds_its_customers_receipt(harness):

@@ -23,7 +23,7 @@ async def filtered_endpoint(client: Client, text: str, tenant: str | None) -> En
 
 async def field_text(client: Client, text: str, match: EndpointMatch | None, tenant: str | None) -> str:
     """Return the text to show in the field. A link may give a generated name, which its label replaces if it can."""
-    if match is None or not is_generated_name(text):
+    if match is None or not is_generated_name(text, match.endpoints[0].url):
         return text
     try:
         by_label = await resolve_endpoint(client, match.label, tenant, field=FIELD)

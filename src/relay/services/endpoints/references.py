@@ -4,7 +4,7 @@ The text is an ID, else a name, else the label that pages show, else a URL. Remo
 deliveries remain. A name is unique only within a tenant, and a label need not be unique at all.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -79,9 +79,23 @@ async def resolve_consumer(ctx: Context, text: str | None, tenant: str | None) -
 
 
 @query(portal=True)
-async def find_named(ctx: Context, names: Sequence[str], tenant: str | None) -> list[EndpointCandidate]:
-    """Return an endpoint for each of these names that one has, within a list's `tenant` parameter."""
-    return await ctx.deps.store(HistoryReader).lookup.endpoints_by_names(await ctx.resolve_tenants(tenant), names)
+async def label_names(ctx: Context, names: Sequence[str], tenant: str | None = None) -> list[str]:
+    """Return the label of each named endpoint, within a list's `tenant` parameter. An unknown name stays as it is."""
+    lookup = ctx.deps.store(HistoryReader).lookup
+    found = await lookup.endpoints_by_names(await ctx.resolve_tenants(tenant), set(names)) if names else []
+    labels = {endpoint.name: endpoint_label(endpoint) for endpoint in found}
+    return [labels.get(name, name) for name in names]
+
+
+type NameOf = Callable[[UUID, str], str]
+"""Given an endpoint's ID and name, return its name for a message."""
+
+
+async def load_names(ctx: Context, endpoint_ids: Collection[UUID]) -> NameOf:
+    """Return `Context.name_of` for endpoints that the caller may see, but whose URLs are not at hand."""
+    lookup = ctx.deps.store(HistoryReader).lookup
+    found = await lookup.endpoint_names(None, endpoint_ids) if ctx.client.is_page and endpoint_ids else {}
+    return lambda endpoint_id, name: ctx.name_of(found[endpoint_id]) if endpoint_id in found else name
 
 
 async def _resolve(ctx: Context, text: str, scope: str | AllTenants, field: str) -> EndpointMatch | None:

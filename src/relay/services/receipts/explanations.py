@@ -66,6 +66,22 @@ class Explanation(NamedTuple):
         return causes.cause(self.failure).operator if self.failure and self.failure != self.code else ""
 
 
+class DiagnosisParts(NamedTuple):
+    """The diagnosis of a whole event. `headline` and `cause` have no period. `advice` is every further sentence."""
+
+    code: Code
+    headline: str
+    cause: str = ""
+    advice: str = ""
+
+    @property
+    def text(self) -> str:
+        return join_sentences(f"{self.headline}: {self.cause}." if self.cause else f"{self.headline}.", self.advice)
+
+    def followed_by(self, *sentences: str) -> DiagnosisParts:
+        return self._replace(advice=join_sentences(self.advice, *sentences))
+
+
 def join_sentences(*sentences: str) -> str:
     return " ".join(filter(None, sentences))
 

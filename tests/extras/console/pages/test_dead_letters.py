@@ -119,7 +119,7 @@ async def test_dead_letter_shows_its_most_specific_cause(harness, browser, reaso
 
 async def test_endpoint_is_shown_by_its_description_or_masked_url(harness, browser):
     await harness.relay.create(name="ledger", description="Billing")
-    await harness.relay.create(name="example-com-9ca10f", url="https://example.com/in?token=abc")
+    await harness.relay.create(name="example.com-9ca10f", url="https://example.com/in?token=abc")
     await harness.relay.post_event()
     await dead_letter_pending(harness)
     for path in (PATH, GROUPS, f"{PATH}/redrive"):

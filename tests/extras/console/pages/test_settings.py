@@ -429,7 +429,7 @@ async def test_nonempty_tenant_cannot_be_removed(harness: ConsoleHarness, operat
 
 
 async def test_audit_log_replaces_a_generated_name(harness: ConsoleHarness, browser: Browser) -> None:
-    await harness.relay.create(name="example-com-9ca10f", description="Billing")
+    await harness.relay.create(name="example.com-9ca10f", description="Billing")
     assert "Billing" in (await browser.get(AUDIT)).texts('class="summary"')
 
 

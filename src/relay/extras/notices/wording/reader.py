@@ -40,11 +40,10 @@ class Reader:
     def sender(self) -> str:
         return "Relay" if self.organization_name == "default" else one_line(self.organization_name)
 
-    def words(self, text: str) -> str:
-        """Return Relay's own text in the portal's words, if the reader is a customer."""
-        if not self.is_customer:
-            return text
-        return text.replace("dead letter", "failed event").replace("Dead letter", "Failed event")
+    @property
+    def dead_letter(self) -> str:
+        """The reader's word for a dead letter."""
+        return "failed event" if self.is_customer else "dead letter"
 
     def name(self, text: str, *, by_customer: bool) -> str:
         """Return a name that fits on a line.

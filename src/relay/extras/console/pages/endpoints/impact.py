@@ -14,7 +14,6 @@ from relay.extras.console.pages.endpoints.view import PATH
 from relay.extras.console.requests import PageVisit, page_endpoint
 from relay.extras.ui.rendering import as_json
 from relay.extras.ui.transformation_editor import FIELDS, script_change
-from relay.extras.ui.wording import label_impact
 from relay.services.endpoints.models import EndpointChange
 from relay.services.parsing import invalid_field, parse_body
 from relay.services.preview.models import Impact
@@ -40,14 +39,14 @@ async def preview_subscription(visit: PageVisit) -> Impact | None:
     previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), parse_body(EndpointChange, body))
     if is_endpoint_form:
         previewed.impact.assumptions.append(_OTHER_FIELDS)
-    return label_impact(previewed.impact, endpoint)
+    return previewed.impact
 
 
 async def preview_script(visit: PageVisit) -> Impact:
     endpoint = (await current_endpoint(visit)).value
     change = script_change(endpoint, {name: visit.form.text(name) for name in FIELDS})
     previewed = await preview_endpoint(visit.client, visit.path_id(ids.ENDPOINT), change)
-    return label_impact(previewed.impact, endpoint)
+    return previewed.impact
 
 
 async def show_impact(visit: PageVisit) -> Response:

@@ -108,7 +108,8 @@ async def _create_key(visit: PageVisit) -> Response:
     created = await create_key(visit.client, parse_body(KeyNew, {"name": "admin", "scopes": [Scope.OPERATOR]}))
     visitor = await open_session(visit.deps, created.secret)
     assert visitor.caller is not None, "the session has just been opened"
-    signed_in = replace(visit, visitor=visitor, caller=visitor.caller, client=Client(visit.client.deps, visitor.caller))
+    client = Client(visit.client.deps, visitor.caller, is_page=True)
+    signed_in = replace(visit, visitor=visitor, caller=visitor.caller, client=client)
     return await receive.show_vendors(signed_in, key=created.secret)
 
 

@@ -13,6 +13,7 @@ from relay.extras.console.lists import form_errors
 from relay.extras.console.pages.endpoints.view import short_address
 from relay.extras.console.pages.vendors.routes import SOURCES, current_vendor
 from relay.extras.console.requests import PageVisit, page_endpoint
+from relay.services.endpoints.references import label_names
 from relay.services.endpoints.responses import EndpointShown
 from relay.services.endpoints.source_links.fan_out import MAX_HANDLERS, list_linked, list_sent_types
 from relay.services.parsing import parse_body
@@ -39,6 +40,7 @@ async def show(visit: PageVisit, errors: dict[str, str] | None = None, sent: Sou
         types=await list_sent_types(visit.client, source),
         form=visit.form,
         sent=sent,
+        queued_for=await label_names(visit.client, [each.consumer for each in sent.deliveries]) if sent else [],
         errors=errors or {},
     )
 
