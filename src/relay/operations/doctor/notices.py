@@ -12,7 +12,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.notices.recipients import RecipientStore
 from relay.wording.commands import in_tenant
-from relay.wording.problems import NOBODY_NOTIFIED, NOBODY_REACHED
+from relay.wording.problems import NOBODY_REACHED
 
 if TYPE_CHECKING:
     from relay.api_responses import SignalsShown
@@ -29,10 +29,10 @@ async def diagnose_notices(api: Documents, by_tenant: Mapping[str | None, Signal
     try:
         for tenant, signals in until_timeout(by_tenant.items(), _SECONDS):
             notices = await api.notices(tenant)
-            warnings = [] if notices is None else notices["warnings"]
-            if NOBODY_REACHED in warnings:
+            unheard = None if notices is None else notices.get("unheard")
+            if unheard == "unreachable":
                 return (_unreached(tenant),)
-            if NOBODY_NOTIFIED in warnings and (is_organization(signals) or await api.has_endpoints(tenant)):
+            if unheard == "no_recipient" and (is_organization(signals) or await api.has_endpoints(tenant)):
                 return (_without_recipient(tenant),)
             checked += 1
     except CommandFailed as error:
