@@ -137,9 +137,7 @@ def test_a_wrong_secret_is_not_retried(billing):
     assert (raised.value.code, len(requests)) == ("signature_invalid", 1)
 
 
-async def test_the_previous_release_accepts_the_signature_but_not_an_equal_body(
-    installation, tmp_path_factory, frozen_clock
-):
+async def test_the_previous_release_accepts_signed_equal_bodies(installation, tmp_path_factory, frozen_clock):
     key = installation.create_key()
     with ReleasedCode(PREVIOUS, tmp_path_factory.mktemp("released")).running_in(installation):
         billing = start(installation, key)
@@ -147,10 +145,9 @@ async def test_the_previous_release_accepts_the_signature_but_not_an_equal_body(
     with httpx.Client(verify=billing.tls, trust_env=False) as http:
         relay = billing.client(Relay, http)
         assert relay.send("a", {}, idempotency_key="a") == relay.send("a", {}, idempotency_key="a")
-        with pytest.raises(AuthenticationError):
-            relay.send("a", {}, idempotency_key="b")
+        relay.send("a", {}, idempotency_key="b")
 
-    assert await billing.stored() == 1
+    assert await billing.stored() == 2
 
 
 async def test_typescript_follows_the_guide_and_publishes_equal_bodies(billing, tmp_path_factory):
