@@ -59,7 +59,7 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
         # Numbers are parsed as strings, so that they keep their original digits.
         form_fields = _form_fields(json.loads(text, parse_int=str, parse_float=str))
     elif _OTHER_FORMAT.search(kind):
-        raise InvalidBody(f"Relay cannot convert `payload` to {kind}; set it to a string, or use a JSON Content-Type")
+        raise InvalidBody(f"`payload` cannot be converted to {kind}; set it to a string, or use a JSON Content-Type")
 
     declaration = CHARSET.search(content_type) or _XML_ENCODING.match(text)
     declared = declaration[1].lower() if declaration else "utf-8"
@@ -72,7 +72,7 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
         return urlencode(pairs, encoding=charset).encode(), "ascii"
     except UnicodeEncodeError as error:
         character = f"U+{ord(error.object[error.start]):04X}"
-        problem = f"Relay cannot encode the character {character} of `payload` as {declared}"
+        problem = f"The character {character} of `payload` cannot be encoded as {declared}"
         raise InvalidBody(f"{problem}; remove it, or use another charset") from None
 
 

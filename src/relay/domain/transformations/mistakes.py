@@ -71,7 +71,7 @@ def property_warnings(changed: Iterable[str]) -> list[str]:
     """Return a warning for each changed property of the webhook object that Relay does not read."""
     ignored = [name for name in dict.fromkeys(changed) if name not in _EXPECTED]
     return [
-        f"Relay ignores the script's change to `{name}`. {_remedy(name) or _GENERAL_REMEDY}"
+        f"The script's change to `{name}` is ignored. {_remedy(name) or _GENERAL_REMEDY}"
         for name in ignored[:_MAX_WARNINGS]
     ]
 

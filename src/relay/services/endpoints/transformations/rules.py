@@ -129,7 +129,7 @@ def merge(stored: Transformation | None, given: TransformationGiven) -> Transfor
 def check_variables(script: Script) -> None:
     for name, value in script.variables.items():
         if value == MASK:
-            raise _invalid(f"Relay has no readable value for {MASK}. Send the real value.", "variables", name)
+            raise _invalid(f"There is no readable value for {MASK}. Send the real value.", "variables", name)
     if sum(len(name) + len(value) for name, value in script.variables.items()) > MAX_VARIABLE_CHARACTERS:
         raise _invalid(f"Use at most {MAX_VARIABLE_CHARACTERS} characters in total.", "variables")
 
@@ -159,7 +159,7 @@ def worker_errors() -> Iterator[None]:
     try:
         yield
     except WorkerUnavailable:
-        raise reject(ErrorCode.OVERLOADED, "Relay cannot run scripts right now. Try again shortly.") from None
+        raise reject(ErrorCode.OVERLOADED, "Scripts cannot run right now. Try again shortly.") from None
 
 
 def _invalid(detail: str, *path: str) -> ProblemError:
