@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from relay.store.db.upgrade_gate import PREVIOUS_SCHEMA, SCHEMA_SETTING
 from relay.store.recoveries.left_behind import MAX_EVENTS
 from tests.gateway.api.harness import ENDPOINTS
 from tests.services.failures.disabling import act
@@ -12,7 +11,6 @@ from tests.services.resending.recoveries import finish, recover, step
 from tests.services.resending.recoveries import start as start_recovery
 from tests.services.resending.replays import pending
 from tests.services.signals.doctor import local_doctor
-from tests.store.db.sessions import session
 from tests.support.backfills import run_backfill
 from tests.support.failing import succeed
 
@@ -185,7 +183,7 @@ async def test_offer_that_is_too_large_to_count_ends_too(harness, is_sent):
         assert await offered(harness, endpoint) is None
 
 
-async def test_events_that_the_previous_release_left_out_of_a_recovery_stay_on_offer(harness, database_dsn):
+async def test_events_that_an_older_step_left_out_of_a_recovery_stay_on_offer(harness):
     endpoint = await harness.create(when_disabled="skip")
     await act(harness, endpoint, "disable")
     passed = {await post(harness) for _ in range(4)}
@@ -193,9 +191,7 @@ async def test_events_that_the_previous_release_left_out_of_a_recovery_stay_on_o
     path = await start_recovery(harness, since=None, endpoint=endpoint["id"], turned_off_since="2020-01-01")
     while not await harness.count("replay_events"):
         assert await step(harness)
-    # That release finds no more events to list, and then stops.
-    async with session(database_dsn, **{SCHEMA_SETTING: str(PREVIOUS_SCHEMA)}) as older:
-        await older.execute("update recovery_tasks set phase = 'send'")
+    await harness.sql("update recovery_tasks set phase = 'send', has_older_steps = true")
 
     shown = await finish(harness, path)
 
