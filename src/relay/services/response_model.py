@@ -2,11 +2,20 @@
 
 from typing import Annotated
 
-from pydantic import BaseModel, ConfigDict, PlainSerializer, WithJsonSchema
+from pydantic import BaseModel, ConfigDict, GetPydanticSchema, PlainSerializer, WithJsonSchema
+from pydantic_core import core_schema
 
-from relay.domain.warnings import AnyWarning
+from relay.domain.warnings import AnyWarning, CodedWarning
 
-WarningText = Annotated[AnyWarning, PlainSerializer(str, return_type=str), WithJsonSchema({"type": "string"})]
+# Pydantic's own schema for the record would appear in the OpenAPI document.
+_WARNING = core_schema.union_schema([core_schema.str_schema(), core_schema.is_instance_schema(CodedWarning)])
+
+WarningText = Annotated[
+    AnyWarning,
+    GetPydanticSchema(lambda *_: _WARNING),
+    PlainSerializer(str, return_type=str),
+    WithJsonSchema({"type": "string"}),
+]
 """A warning that pages can inspect, and that the API returns as a string."""
 
 
