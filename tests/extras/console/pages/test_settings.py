@@ -433,6 +433,15 @@ async def test_audit_log_replaces_a_generated_name(harness: ConsoleHarness, brow
     assert "Billing" in (await browser.get(AUDIT)).texts('class="summary"')
 
 
+async def test_audit_log_shows_a_subject_that_starts_like_an_endpoint_id(
+    harness: ConsoleHarness, admin: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SCHEMAS, {"type": "ep_created", "version": "v1", "schema": "{}"})
+    page = await browser.get(AUDIT)
+    assert (page.status, "ep_created" in page.text) == (200, True)
+
+
 def test_every_audit_action_has_its_own_plain_label() -> None:
     assert len({action_label(each) for each in AuditAction} - set(AuditAction)) == len(AuditAction)
 
