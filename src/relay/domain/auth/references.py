@@ -9,8 +9,6 @@ ID_PREFIX = "acct_"
 
 DEFAULT_TENANT = "acct_default"
 
-"""The API's error text, by which the CLI tells this 404 from others."""
-
 ALL_TENANTS = "*"
 
 MAX_UID_LENGTH = 256
