@@ -50,6 +50,7 @@ class Tally:
     Attributes:
         gaps: Sentences about anything that the preview did not cover.
         assumptions: Sentences about anything that it could not verify. Repeats are dropped from both lists.
+        pin_assumptions: Like `assumptions`, for those about the schema versions that producers pin.
         unlabeled: The events that an endpoint would lose because they have no channels.
         unreached: The event types that an endpoint would miss on its new channels, judging by the checked events.
     """
@@ -57,6 +58,7 @@ class Tally:
     def __init__(self) -> None:
         self.gaps: list[str] = []
         self.assumptions: list[str] = []
+        self.pin_assumptions: list[str] = []
         self.unlabeled: dict[UUID, SampledEvent] = {}
         self.unreached: list[ImpactUnreached] = []
         self._parts: list[ImpactPart] = []
@@ -102,7 +104,8 @@ class Tally:
             unlabeled=self._unlabeled_types(),
             unreached=self.unreached,
             coverage=self._coverage(),
-            assumptions=list(dict.fromkeys(self.assumptions)),
+            assumptions=list(dict.fromkeys(self.assumptions + self.pin_assumptions)),
+            pin_assumptions=list(dict.fromkeys(self.pin_assumptions)),
         )
 
     def _unlabeled_types(self) -> list[ImpactUnlabeled]:

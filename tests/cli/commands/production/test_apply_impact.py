@@ -138,6 +138,13 @@ def test_source_that_began_to_pin_passes_the_gate_and_every_run_states_the_assum
         assert done.stderr.decode() == f"relay: {assumption}\n"
 
 
+def test_harmless_change_states_no_assumption_but_those_about_pins(shop):
+    script = "function handler(webhook) { webhook.payload.nonce = Math.random(); return webhook; }"
+    config = {"endpoints": {"ledger": {"transformation": {"code": script}}}}
+    (assumption,) = json.loads(apply(shop, config, "--dry-run").stdout)["impact"]["assumptions"]
+    assert assumption not in apply(shop, config).stderr.decode()
+
+
 @pytest.mark.requires_tool("jq")
 def test_gate_stops_a_filter_that_excludes_a_new_channel_and_a_failed_command(shop):
     options = ("--name", "large", "--event-type", "order.paid", "--filter", '{"data": {"amount": 1}}', "--channel", "a")
