@@ -227,6 +227,55 @@ async def test_breaker_that_holds_all_sends_nothing_during_its_cooldown(harness,
     assert await own.send(1) == ["bad"]
 
 
+@pytest.mark.parametrize("error", [500, ErrorClass.TOTAL_TIMEOUT])
+async def test_one_bad_event_does_not_hold_up_the_next(harness, own, error):
+    own.error = error
+    await own.start(1)
+    for cooldown in (30, 60, 120):
+        await own.wait(cooldown)
+        assert await own.send() == ["bad"]
+    await harness.post_batch(3, "good")
+    await own.wait(5)
+    assert await own.send(1) == ["good"]
+    assert await own.breaker() == "closed"
+    assert (await own.send()).count("good") == 2
+
+
+async def test_event_that_arrived_during_a_bad_events_probe_is_the_only_next_probe(harness, own):
+    await own.start(1)
+    await own.wait(30)
+    (probe,) = await own.claim()
+    await harness.post_batch(2, "good")
+    await own.wait(5)
+    assert not await own.claim()
+    await own.finish(probe)
+    await own.wait(5)
+    assert [(each.type, each.is_breaker_open) for each in await own.claim()] == [("good", True)]
+    await own.wait(5)
+    assert not await own.claim()
+
+
+async def test_released_early_probe_is_repeated(harness, own):
+    await own.start(1)
+    await harness.post_event("good")
+    await own.wait(5)
+    await own.release(0.0)
+    await own.wait(5)
+    assert await own.send(1) == ["good"]
+
+
+@pytest.mark.parametrize(("error", "first_events", "early_probes"), [(503, 1, 1), (503, 2, 0), (REFUSED, 1, 0)])
+async def test_receiver_that_is_down_gets_at_most_one_early_probe(harness, own, error, first_events, early_probes):
+    own.error = error
+    await own.start(first_events)
+    probed_at = []
+    for second in range(6, 217, 6):
+        await harness.post_event("bad")
+        await own.wait(6)
+        probed_at += [second] * len(await own.send())
+    assert probed_at == [6] * early_probes + [30, 90, 210]
+
+
 async def test_probe_takes_the_delivery_that_was_tried_least_recently(harness, customer):
     await customer.start(5)
     await harness.sql("update deliveries set due_at = now() - (claimed_at - (now() - interval '1 minute'))")
