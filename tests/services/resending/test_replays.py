@@ -318,3 +318,30 @@ async def test_as_listed_waits_for_a_retry_in_progress_and_resends_it_if_it_fail
     assert (shown["status"], shown["count"], shown["examined"]) == ("done", resent, 2)
     assert len(await pending(harness, endpoint)) == await harness.count("past_generations") == resent
     assert await harness.count("replay_events") == 0
+
+
+async def deliver_all(harness):
+    while claimed := (await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60.0)).deliveries:
+        await harness.queue.record(
+            [attempt_record(each, DeliveryTransition.ACK, OutcomeClass.SUCCESS) for each in claimed]
+        )
+
+
+async def test_new_endpoints_past_event_is_no_redrive(harness):
+    unrouted = await harness.post_event()
+    await harness.create(name="old")
+    delivered, resent = await harness.post_event(), await harness.post_event()
+    await deliver_all(harness)
+    assert (await harness.send("POST", f"/v1/deliveries/{resent['deliveries'][0]['id']}/redrive")).status < 300
+    await deliver_all(harness)
+
+    assert await replay(harness, await harness.create(name="new")) == 3
+    await deliver_all(harness)
+
+    shown = [(await harness.get(f"/v1/receipts/{each['receipt_id']}")).json() for each in (delivered, resent, unrouted)]
+    assert [(each["outcome"], each["diagnosis"]["text"].partition(".")[0]) for each in shown] == [
+        ("delivered", "Delivered to 2 endpoints"),
+        ("delivered_after_redrive", "Delivered to new, and to old after a resend"),
+        ("delivered_after_redrive", "Delivered to new after a resend"),
+    ]
+    await assert_consistent_through(harness.database)

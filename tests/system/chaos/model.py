@@ -284,6 +284,8 @@ class Endpoint:
     """The earliest end of each planned wait. It applies to every generation."""
     replayed: set[Event] = field(default_factory=set, repr=False)
     """The events that got their delivery after they were accepted."""
+    first_routed: set[Event] = field(default_factory=set, repr=False)
+    """Those of `replayed` that had no delivery to any endpoint before."""
     arrivals: dict[str, list[Arrival]] = field(default_factory=dict, repr=False)
 
     def __str__(self):

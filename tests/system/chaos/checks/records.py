@@ -102,7 +102,7 @@ def _receipt_fields(customer, event):
         outcome = None
     elif any(each.outcome not in COMPLETED or each.outcome == "canceled_by_user" for each in latest):
         outcome = "closed_incomplete"
-    elif any(each.number or event in each.endpoint.replayed for each in latest):
+    elif any(each.number or event in each.endpoint.first_routed for each in latest):
         outcome = "delivered_after_redrive"
     else:
         outcome = "delivered" if latest else "no_subscribers"

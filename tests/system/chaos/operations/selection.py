@@ -53,6 +53,8 @@ class Selection:
         """Update the model for a job that starts at `at`."""
         self.endpoint.requested_probes += 1
         self.endpoint.replayed |= set(self.required) - self.endpoint.deliveries.keys()
+        routed = {event for each in self.endpoint.customer.all_endpoints for event in each.deliveries}
+        self.endpoint.first_routed |= set(self.required) - routed
         for event in self.required:
             self.endpoint.queue(event, at).is_bulk = self.is_bulk
 
