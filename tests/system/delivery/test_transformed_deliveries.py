@@ -4,6 +4,7 @@ import json
 import re
 import signal
 from base64 import b64encode
+from datetime import datetime
 from hashlib import sha256
 from uuid import uuid4
 
@@ -89,6 +90,20 @@ async def test_retries_are_identical_across_dispatchers_and_a_crash(installation
         assert {(each["revision"], each["output_sha256"], each["verified"]) for each in runs} == {(1, digest, True)}
     before, after = await receiver.wait_for_async(2, DEADLINE)
     assert before.body == after.body != BODY
+
+
+@pytest.mark.slow
+@pytest.mark.real_start
+async def test_rate_limit_holds_while_the_worker_starts(installation, receiver):
+    gateway = installation.gateway()
+    installation.dispatcher()
+    endpoint = Endpoint(gateway, receiver.url(), None, rate_per_second=5, burst=1)
+    await endpoint.until(endpoint.post(), "delivered")  # An endpoint that has responded gets several slots.
+    endpoint.edit(script("w.payload = 1"))
+    deliveries = [endpoint.post() for _ in range(4)]
+    shown = [await endpoint.until(each, "delivered") for each in deliveries]
+    sent_at = [datetime.fromisoformat(each["attempts"][0]["at"]).timestamp() for each in shown]
+    assert max(sent_at) - min(sent_at) > 2.5 / 5
 
 
 async def test_every_attempt_runs_the_current_script(running, receiver):

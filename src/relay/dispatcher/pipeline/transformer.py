@@ -23,6 +23,7 @@ from weakref import WeakValueDictionary
 from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.dispatcher.pipeline.script_waits import ScriptWaits
+from relay.dispatcher.pipeline.send_pacer import SendPacer
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import HandBackReason
@@ -86,6 +87,7 @@ class Transformer:
             self._queues, free_places=self._pool.free_places, notify_due=notify_due, runtime=runtime
         )
         self._scripts = ScriptCache(destinations.script)
+        self._pacer = SendPacer()
         self._tasks: set[asyncio.Task[None]] = set()
         self._waiting: set[InFlightDelivery] = set()
 
@@ -138,6 +140,8 @@ class Transformer:
                 memory_reservation = payload_memory.turn(delivery.endpoint.tenant, size, payload_memory.SANDBOX_WEIGHT)
                 async with asyncio.timeout(self._spare_seconds(delivery)), memory_reservation:
                     await self._transform(delivery, previous, shared)
+            if not delivery.is_finished:
+                await self._send_within_rate_limit(delivery)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             self._requeue(delivery, error)
         self._waiting.discard(delivery)
@@ -145,7 +149,10 @@ class Transformer:
             self._on_settled()
 
     async def _transform(self, delivery: InFlightDelivery, previous: ScriptRun | None, shared: Script | None) -> None:
-        """Run the script, store the run, and act on its outcome. `previous` is the delivery's last run, if any."""
+        """Run the script and store the run. Finish the delivery if it must not be sent.
+
+        `previous` is the delivery's last run, if any.
+        """
         claimed, destination = delivery.claimed, delivery.endpoint.scripted
         assert destination is not None, "only endpoints with a script are submitted"
         revision = destination.transformation_revision
@@ -158,7 +165,7 @@ class Transformer:
         if revision is None or script is None or script.code == PLACEHOLDER_CODE:
             script, revision = shared, SHARED_REVISION
         if script is None:
-            await self._send_untransformed(delivery, previous)
+            await self._end_previous_run(delivery, previous)
             return
         given = script_input(destination, claimed, max_json_values())
         limit = size_limit(claimed.forwarded, self._max_payload_bytes)
@@ -180,12 +187,20 @@ class Transformer:
         else:  # The lease was lost.
             self._executor.release(delivery, HandBackReason.LEASE)
 
-    async def _send_untransformed(self, delivery: InFlightDelivery, previous: ScriptRun | None) -> None:
-        """Send the payload, after recording that the previous run does not describe this attempt."""
-        if previous is None or await self._runs.add(delivery.lease, previous.ending_at(delivery.claimed.attempt)):
-            self._executor.send([delivery])
-        else:  # The lease was lost.
+    async def _end_previous_run(self, delivery: InFlightDelivery, previous: ScriptRun | None) -> None:
+        """Record that the previous run does not describe this attempt. Release the delivery if its lease was lost."""
+        if previous and not await self._runs.add(delivery.lease, previous.ending_at(delivery.claimed.attempt)):
             self._executor.release(delivery, HandBackReason.LEASE)
+
+    async def _send_within_rate_limit(self, delivery: InFlightDelivery) -> None:
+        endpoint, now = delivery.endpoint, self._runtime.monotonic()
+        wait = self._pacer.reserve(endpoint.endpoint_id, endpoint.options, now, max_wait=self._spare_seconds(delivery))
+        if wait is None:
+            self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
+            return
+        if wait:
+            await self._runtime.sleep(wait)
+        self._executor.send([delivery])
 
     async def _is_restricted(self, destination: Destination, revision: int) -> bool:
         """Return whether a customer's script may choose only public addresses.
@@ -200,12 +215,11 @@ class Transformer:
     def _apply(
         self, delivery: InFlightDelivery, destination: Destination, script: Script, outcome: ScriptOutcome
     ) -> None:
-        """Send, dead-letter or cancel the delivery, depending on the script's outcome."""
+        """Prepare, dead-letter or cancel the delivery, depending on the script's outcome."""
         prepared = delivery.endpoint.prepared
         if isinstance(outcome, Transformed):
             transformed = TransformedDestination(destination, prepared, script, outcome)
             delivery.endpoint = replace(delivery.endpoint, prepared=transformed)
-            self._executor.send([delivery])
         elif isinstance(outcome, ScriptFailure):
             # The message may quote a variable or a token in the URL, which its readers may not be allowed to see.
             message = message_redactor(script, script_input(destination, delivery.claimed)).redact(outcome.message)
