@@ -16,7 +16,7 @@ from relay.web.auth.caller import require_scope
 from relay.web.errors import ErrorCode, ProblemError, reject
 
 _REFUSALS = {
-    AckRefusal.NOT_ATTEMPTED: "Relay has not sent this delivery yet.",
+    AckRefusal.NOT_ATTEMPTED: "Relay has not sent this delivery, or its resend, yet.",
     AckRefusal.NOT_EXPLICIT: "This endpoint does not use explicit acks.",
 }
 _AFTER_REFUSAL = 'Check the IDs. To close the delivery anyway, an admin can send `"manual": true`.'
