@@ -41,7 +41,7 @@ def operations(world, claimed):
         "capacity wait": partial(fetch, "mark_capacity_waits", [claimed.endpoint_id]),
         "rewind": partial(fetch, "rewind_queues", [claimed.endpoint_id], [datetime.now(UTC)]),
         "queue": partial(fetch, "endpoint_queues", TENANT, [claimed.endpoint_id], 100),
-        "diagnosis": partial(fetch, "delivery_evidence", TENANT, ids, [None], datetime.now(UTC), 60),
+        "diagnosis": partial(fetch, "delivery_evidence", TENANT, ids, [None], datetime.now(UTC), 60, 300),
         "delivery": partial(fetch, "get_delivery", TENANT, claimed.id),
         "event list": partial(fetch, "show_deliveries_of_receipts", [TENANT], [claimed.receipt_id], 10),
         "lag": partial(fetch, "measure_lag", FIRST_ENDPOINT, 100),

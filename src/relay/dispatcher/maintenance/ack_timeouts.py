@@ -1,7 +1,8 @@
 """Resend deliveries that an endpoint received but did not acknowledge in time, and eventually dead-letter them.
 
 These deliveries have no retry scheduled, so no other loop handles them. Each is resent to its original endpoint within
-`MAX_INTERVAL_SECONDS` of its ack deadline. `MAX_GENERATIONS` limits the number of resends.
+`MAX_INTERVAL_SECONDS` of its ack deadline, unless the consumer is still acknowledging earlier deliveries.
+`MAX_GENERATIONS` limits the number of resends.
 """
 
 from collections.abc import Callable

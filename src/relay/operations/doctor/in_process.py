@@ -51,7 +51,7 @@ class _ReadingDeps(ServiceDeps):
             endpoints=EndpointStore(database, vault),
             destinations=Destinations(database, vault, default_retry=settings.retry),
             credentials=CredentialStore(database, vault),
-            receipts=ReceiptReader(database),
+            receipts=ReceiptReader(database, deadlines.ack_seconds),
             signals=SignalStore(database, deadlines),
             # At quorum 1, the signals say nothing about the standbys, which the `quorum` check reports.
             barrier=QuorumBarrier(database, quorum=1, seconds=0.0, runtime=runtime, emit=lambda _: None),

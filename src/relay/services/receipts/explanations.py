@@ -212,6 +212,12 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
 def _in_flight(delivery: DeliveryView, facts: DeliveryEvidence) -> Finding:
     if facts.is_lease_expired and not delivery.awaits_ack:
         return Finding(Code.LEASE_EXPIRED, "" if facts.has_dispatcher else "No dispatcher is running. Start one.")
+    if facts.is_spared:
+        return Finding(
+            Code.AWAITING_ACK,
+            "The ack deadline has passed, but the endpoint is still acknowledging earlier deliveries. "
+            "Relay sends this one again if those acks stop.",
+        )
     return Finding(Code.AWAITING_ACK if delivery.awaits_ack or facts.is_pull else Code.SENDING)
 
 

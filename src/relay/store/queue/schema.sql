@@ -148,7 +148,7 @@ create index deliveries_dead_reason on deliveries (tenant, dead_reason, dead_at,
 create index deliveries_dead_endpoint on deliveries (endpoint_id, dead_at, id) include (receipt_id, dead_reason)
     where status = 'dead' and discarded_at is null;
 
--- Overdue explicit acks.
+-- Whether any delivery waits for an explicit ack.
 create index deliveries_received on deliveries (received_at) where status = 'in_flight' and received_at is not null;
 
 -- Counts of dead letters by endpoint and reason.
@@ -217,6 +217,12 @@ create index deliveries_of_series on deliveries (endpoint_id, series, status, or
 -- Like deliveries_dead_of_all, without the skipped events, which an unfiltered list leaves out.
 create index deliveries_failed_of_all on deliveries (dead_at, id) include (tenant)
     where (status = 'dead' and discarded_at is null and dead_reason <> 'endpoint_disabled') is true;
+
+-- An endpoint's deliveries that wait for an explicit ack, and those that its consumer has acknowledged. See `spared_from`.
+create index deliveries_awaiting_ack on deliveries (endpoint_id, received_at)
+    where (status = 'in_flight' and received_at is not null) is true;
+create index deliveries_acked_by_consumer on deliveries (endpoint_id, claimed_at, acked_at)
+    where case when status = 'delivered' then acks -> generation::text ->> 0 in ('consumer', 'api') end;
 
 -- Mark the key of an ordered delivery that finishes or can be replaced again, and park one that is resent.
 create trigger order_is_kept after update of status, discarded_at on deliveries for each row

@@ -39,6 +39,7 @@ class DeliveryEvidence:
         is_replaceable: Whether `latest_only` applies to the delivery, so that it can replace or be replaced.
         awaits_recovery: Whether a recovery holds the endpoint's ordered deliveries.
         is_endpoint_changed: Whether the endpoint has changed since the delivery became a dead letter.
+        is_spared: Whether the ack deadline has passed, but the consumer is still acknowledging earlier deliveries.
         is_recoverable: Whether a recovery covers the endpoint, because no user has it paused or disabled.
     """
 
@@ -55,6 +56,7 @@ class DeliveryEvidence:
     is_replaceable: bool
     awaits_recovery: bool
     is_endpoint_changed: bool
+    is_spared: bool
     is_recoverable: bool
     has_dispatcher: bool
     last_attempt: LastAttempt | None
@@ -76,13 +78,13 @@ class Evidence:
 
 
 async def read_delivery_evidence(
-    connection: Connection, tenant: str, awaited: Mapping[UUID, UUID | None], not_before: datetime
+    connection: Connection, tenant: str, awaited: Mapping[UUID, UUID | None], not_before: datetime, ack_seconds: float
 ) -> dict[UUID, DeliveryEvidence]:
     """Return the facts about the deliveries in `awaited`.
 
     `awaited` maps each one to the delivery that it waits for, if any. Attempts before `not_before` are not read.
     """
     rows = await on(connection).fetch(
-        "delivery_evidence", tenant, list(awaited), list(awaited.values()), not_before, PRESENT_SECONDS
+        "delivery_evidence", tenant, list(awaited), list(awaited.values()), not_before, PRESENT_SECONDS, ack_seconds
     )
     return {row["id"]: read_row(row, DeliveryEvidence) for row in rows}

@@ -2,7 +2,7 @@
 -- Idioms (docs/internals/sql.md): unmerged query.
 
 -- name: delivery_evidence
--- parameters: tenant, deliveries uuid[], awaited_deliveries uuid[], not_before, heartbeat_seconds
+-- parameters: tenant, deliveries uuid[], awaited_deliveries uuid[], not_before, heartbeat_seconds, ack_seconds
 -- index: deliveries_pkey, endpoints_pkey, endpoint_state_pkey, delivery_attempts_pkey, past_generations_pkey
 -- Return the facts that explain why each delivery waits or failed, including its last attempt.
 -- A delivery that is due at `parked_at()` waits for its turn on an ordered endpoint.
@@ -17,6 +17,8 @@ select d.id, is_pulled(e.transport) as is_pull, e.credential is not null as is_c
        d.due_at = parked_at() and exists (
            select from recovery_tasks t where t.endpoint_id = e.id and t.holds_order offset 0) as awaits_recovery,
        (e.updated_at > d.dead_at) is true as is_endpoint_changed,
+       case when d.status = 'in_flight' and d.received_at < ack.cutoff
+            then d.claimed_at >= spared_from(e.id, ack.cutoff) end is true as is_spared,
        -- include: is_recoverable
        exists (select from heartbeats h
                where h.kind = 'dispatcher'
@@ -32,4 +34,5 @@ from unnest($deliveries::uuid[], $awaited_deliveries::uuid[]) as w (id, awaited)
 cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
 cross join lateral (select * from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 cross join lateral state_of(d.endpoint_id) s
+cross join (select now() - $ack_seconds::double precision * interval '1 second' as cutoff) ack
 where d.tenant = $tenant;

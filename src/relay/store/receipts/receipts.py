@@ -21,6 +21,7 @@ from relay.store.db.calls import Connection, Queryable, Row, on, read_row, read_
 from relay.store.db.database import Database
 from relay.store.journal import payload_memory
 from relay.store.journal.withholding import find_withheld, read_ack
+from relay.store.maintenance.health import DEFAULT_DEADLINES
 from relay.store.queue.script_runs import parse_runs
 from relay.store.receipts.evidence import DeliveryEvidence, Evidence, read_delivery_evidence
 
@@ -247,10 +248,11 @@ class Payload:
 
 
 class ReceiptReader:
-    """Read access to individual receipts and deliveries."""
+    """Read access to individual receipts and deliveries. `ack_seconds` is the deadline of an explicit ack."""
 
-    def __init__(self, database: Database) -> None:
+    def __init__(self, database: Database, ack_seconds: float = DEFAULT_DEADLINES.ack_seconds) -> None:
         self._database = database
+        self._ack_seconds = ack_seconds
 
     async def get(self, tenant: str, receipt: UUID, *, credentials_version: int | None = None) -> ReceiptView | None:
         """Read a receipt. Also return None if `credentials_version` is no longer current.
@@ -286,7 +288,8 @@ class ReceiptReader:
             deliveries = await on(connection).fetch("receipt_deliveries", tenant, receipt, first, last)
             shown = delivery_views(deliveries)
             view = receipt_view(row, shown, await past_generations(connection, shown))
-            view = replace(view, evidence=await _read_evidence(connection, view))
+            facts = await _read_delivery_evidence(connection, tenant, shown, self._ack_seconds)
+            view = replace(view, evidence=Evidence(facts))
             return (await withhold_receipts(connection, [view]))[0]
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
@@ -317,7 +320,7 @@ class ReceiptReader:
         """Return the delivery that has waited longest at each endpoint that has a backlog, with its evidence."""
         async with self._database.snapshot() as connection:
             deliveries = delivery_views(await on(connection).fetch("oldest_waiting", tenant, list(endpoints)))
-            facts = await _read_delivery_evidence(connection, tenant, deliveries)
+            facts = await _read_delivery_evidence(connection, tenant, deliveries, self._ack_seconds)
         return [(delivery, facts[delivery.id]) for delivery in deliveries]
 
     async def attempts(self, delivery: DeliveryView, limit: int = MAX_ATTEMPTS) -> list[AttemptView]:
@@ -374,19 +377,16 @@ def _attempt_without_content(attempt: AttemptView) -> AttemptView:
 
 
 async def _read_delivery_evidence(
-    connection: Connection, tenant: str, deliveries: Sequence[DeliveryView]
+    connection: Connection, tenant: str, deliveries: Sequence[DeliveryView], ack_seconds: float
 ) -> dict[UUID, DeliveryEvidence]:
     # This maps each unacknowledged delivery to the one that it waits for, if any.
     awaited: dict[UUID, UUID | None] = {}
     for delivery in deliveries:
         if delivery.status is not DeliveryStatus.DELIVERED:
             awaited[delivery.id] = delivery.awaited.delivery_id if delivery.awaited else None
-    return await read_delivery_evidence(connection, tenant, awaited, _earliest_attempt(min(awaited))) if awaited else {}
-
-
-async def _read_evidence(connection: Connection, view: ReceiptView) -> Evidence:
-    deliveries = await _read_delivery_evidence(connection, view.tenant, view.deliveries)
-    return Evidence(deliveries)
+    if not awaited:
+        return {}
+    return await read_delivery_evidence(connection, tenant, awaited, _earliest_attempt(min(awaited)), ack_seconds)
 
 
 def _earliest_attempt(receipt_or_delivery: UUID) -> datetime:

@@ -71,11 +71,13 @@ create or replace function oldest_open_delivery(
             -- An overdue delivery does not count, or a long outage would keep the alert firing forever.
             when not is_overdue(d.received_at, d.generation_started_at, p_retry, p_window_seconds,
                                 p_preset_seconds, p_ack_seconds) then true
-            -- But a late retry counts while its endpoint accepts events, because it is part of a backlog.
-            when d.received_at is null and (select has_recent_success(p_endpoint)) then true
+            -- But a late ack counts while the consumer works through earlier deliveries.
+            when d.received_at is not null
+            then d.claimed_at >= (select spared_from(p_endpoint, now() - p_ack_seconds * interval '1 second'))
+            -- And a late retry counts while its endpoint accepts events, because it is part of a backlog.
+            when (select has_recent_success(p_endpoint)) then true
             -- And a vendor's event is retried for three days, which the presets' window covers.
-            when d.received_at is null
-                 and d.generation_started_at + p_preset_seconds * interval '1 second' > now()
+            when d.generation_started_at + p_preset_seconds * interval '1 second' > now()
                  and (select may_retry_for_vendors(p_endpoint))
             then is_vendor_event(d.journal_day, d.receipt_id)
         end
