@@ -77,8 +77,18 @@ def _acknowledge(world, endpoint):
         latest = endpoint.latest(event)
         has_accepted = latest.last_class == SUCCESS and latest.arrivals[-1].responded_at != NEVER
         if has_accepted and latest.acked_at == NEVER and latest.outcome is None and "erased" not in latest.excuses:
-            latest.acked_at = now()
-            body = {"delivery_id": latest.arrivals[-1].headers["relay-delivery-id"]}
-            world.call(endpoint.customer, "POST", f"receipts/{event.receipt}/acks", body)
+            acknowledge(world, endpoint, event)
             acknowledged.append(event.id)
     return acknowledged
+
+
+def acknowledge(world, endpoint, event, consume_key=None):
+    """Send an explicit ack, as an admin unless the endpoint's own key is given."""
+    latest = endpoint.latest(event)
+    latest.acked_at = now()
+    body = {"delivery_id": latest.arrivals[-1].headers["relay-delivery-id"]}
+    if consume_key is None:
+        world.call(endpoint.customer, "POST", f"receipts/{event.receipt}/acks", body)
+    else:
+        headers = {"authorization": f"Bearer {consume_key}"}
+        world.call(None, "POST", f"receipts/{event.receipt}/acks", body, headers=headers)

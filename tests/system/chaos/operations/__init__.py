@@ -5,6 +5,7 @@ or `world.deal`, and never let a response or an arrival affect a draw, so that a
 """
 
 from tests.system.chaos.operations import (  # noqa: F401 - importing a module registers its operations
+    acks,
     allowed_hosts,
     canceling,
     channels,
