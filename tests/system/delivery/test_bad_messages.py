@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.installation import api, eventually
+from tests.support.installation import add_endpoint, api, eventually
 from tests.support.servers.manual_receiver import ManualReceiver
 
 DEADLINE = 60.0
@@ -40,6 +40,27 @@ async def test_good_event_passes_bad_messages(installation, transport):
                 (await receiver.next_request(DEADLINE)).respond(500)
             await eventually(lambda: installation.value(ARE_EXHAUSTED), DEADLINE, "the attempts are recorded")
             post("events", type="good")
+
+            request = await receiver.next_request(DEADLINE)
+            assert json.loads(request.body) == {"type": "good"}
+            request.respond(200)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("transport", ["polling", "broker"], indirect=True)
+async def test_good_event_probes_a_breaker_that_one_bad_event_opened(installation, transport):
+    installation.environment |= transport
+    gateway = installation.gateway()
+    assert installation.dispatcher(breaker_cooldown_secs="300").started
+    async with ManualReceiver() as receiver:
+        with api(gateway) as client:
+            add_endpoint(gateway, receiver.url, retry={"base_seconds": 0.01})
+            client.post("/v1/events", json={"type": "bad"}).raise_for_status()
+            for _ in range(5):
+                (await receiver.next_request(DEADLINE)).respond(500)
+            is_blocked = "select found_closed_reason = 'breaker' from endpoint_state"
+            await eventually(lambda: installation.value(is_blocked), DEADLINE, "the circuit breaker holds the retry")
+            client.post("/v1/events", json={"type": "good"}).raise_for_status()
 
             request = await receiver.next_request(DEADLINE)
             assert json.loads(request.body) == {"type": "good"}
