@@ -50,7 +50,7 @@ export class Consumer {
   readonly #patient: Settings;
   #waiting: Delivery[] = [];
   #leaseAge = stopwatch();
-  #unreported?: [Action, Delivery];
+  #unreported?: [action: Action, item: Delivery, reason?: string];
 
   constructor(transport: Transport, path: string, options: Nullable<ConsumeOptions>) {
     this.#transport = transport;
@@ -127,7 +127,9 @@ export class Consumer {
       this.#unreported = ["ack", item];
     } catch (error) {
       // A handler that shares the signal fails when it aborts, which is not the message's fault.
-      this.#unreported = [this.#options.signal?.aborted ? "release" : "nack", item];
+      // The reason is only the error's class, because its message can hold private data.
+      const reason = error instanceof Error ? error.constructor.name : typeof error;
+      this.#unreported = this.#options.signal?.aborted ? ["release", item] : ["nack", item, reason];
       this.#onError(error);
     } finally {
       done.abort();
@@ -148,7 +150,15 @@ export class Consumer {
 
   /** Send the last handler's result, unless Relay already has it. */
   async #report(settings: Settings): Promise<void> {
-    if (this.#unreported) await this.#update(this.#unreported[0], [this.#unreported[1]], settings);
+    if (!this.#unreported) return;
+    const [action, item, reason] = this.#unreported;
+    try {
+      await this.#post(action, { leases: [item.lease], reason }, settings);
+    } catch (error) {
+      // A 0.14.0 gateway rejects `reason`. Remove in 0.16.0
+      if (reason === undefined || !(error instanceof APIError) || error.status !== 422) throw error;
+      await this.#update(action, [item], settings);
+    }
     this.#unreported = undefined;
   }
 

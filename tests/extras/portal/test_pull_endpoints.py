@@ -21,3 +21,14 @@ async def test_a_session_can_see_and_edit_a_pull_endpoint_but_not_consume(harnes
     await ada.open("POST", f"{BASE}/endpoints/{{id}}/edit", description="changed")
     assert (await harness.get(consumer.path)).json()["description"] == "changed"
     assert (await consumer.call("receive", bearer(token))).status == 403
+
+
+async def test_delivery_page_shows_a_nacks_reason(harness, organization):
+    token = (await new_session(organization))["token"]
+    organization.act_in("ada")
+    consumer = await Consumer.create(harness, name="worker")
+    await harness.post_event()
+    (item,) = await consumer.receive()
+    await consumer.settle("nack", item, reason="no template for XXX")
+    ada = Customer(create_portal(harness.api.state.deps), token, {"deliveries": item["delivery_id"]})
+    assert "no template for XXX" in (await ada.open("GET", f"{BASE}/deliveries/{{id}}")).text

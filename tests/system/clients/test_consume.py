@@ -113,3 +113,25 @@ async def test_canceling_releases_the_unhandled_messages(running, relay, endpoin
             await task
     assert take(relay, endpoint, 1) == released
     await running.wait_until_delivered(3, WAIT)
+
+
+@pytest.mark.parametrize(("field", "response"), [(b'"reason"', "KeyError"), (b'"reazon"', "")], ids=["now", "0.14.0"])
+def test_a_nack_names_the_exceptions_class_if_the_gateway_accepts_it(running, relay, endpoint, field, response):
+    stop, failed = threading.Event(), []
+
+    class Renaming(httpx.HTTPTransport):
+        """Makes the gateway reject the field as unknown, as 0.14.0 does."""
+
+        def handle_request(self, request):
+            request.stream = httpx.ByteStream(request.content.replace(b'"reason"', field))
+            return super().handle_request(request)
+
+    def handle(message):
+        stop.set()
+        failed.append(message.delivery_id)
+        raise KeyError("private")
+
+    with httpx.Client(transport=Renaming()) as http:
+        Relay(running.gateway.url, http_client=http).consume(endpoint, handle, stop=stop, max=1)
+    (attempt,) = relay.request("GET", f"/v1/deliveries/{failed[0]}")["attempts"]
+    assert (attempt["outcome_class"], attempt["snippet"]) == ("retryable", response)

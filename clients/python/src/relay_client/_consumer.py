@@ -14,6 +14,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from typing import NamedTuple
 
 from relay_client._errors import RelayError
 from relay_client._models import Message
@@ -25,6 +26,14 @@ BRIEF_TIMEOUT_SECONDS = 5.0
 """The time limit of a heartbeat or cleanup request. These are not retried, because the loop waits for them."""
 
 log = logging.getLogger("relay_client")
+
+
+class _Result(NamedTuple):
+    """How a handler ended. `reason` is its exception's class, because the exception's text can hold private data."""
+
+    action: str
+    message: Message
+    reason: str | None = None
 
 
 class _Stopwatch:
@@ -60,7 +69,7 @@ class Consumer:
         self._max_handler_seconds = 10 * visibility if max_handler_seconds is None else max_handler_seconds
         self._waiting: list[Message] = []
         self._lease_age = _Stopwatch()
-        self._unreported: tuple[str, Message] | None = None
+        self._unreported: _Result | None = None
 
     def run(self, perform: Callable[[Operation[None]], None], handler: Handler, stop: threading.Event | None) -> None:
         def beat(message: Message, started: _Stopwatch, done: threading.Event) -> None:
@@ -77,7 +86,7 @@ class Consumer:
             try:
                 return handler(message)
             except KeyboardInterrupt:
-                self._unreported = ("release", message)
+                self._unreported = _Result("release", message)
                 raise
             finally:
                 done.set()
@@ -104,11 +113,12 @@ class Consumer:
             try:
                 if inspect.isawaitable(result := handler(message)):
                     await result
-                self._unreported = ("ack", message)  # A cancellation can arrive while the heartbeat ends.
-            except asyncio.CancelledError:
+                self._unreported = _Result("ack", message)  # A cancellation can arrive while the heartbeat ends.
+            except asyncio.CancelledError as error:
                 # If only something inside the handler was canceled, the message may be the cause. Its attempt counts.
                 task = asyncio.current_task()
-                self._unreported = ("release" if task and task.cancelling() else "nack", message)
+                action = "release" if task and task.cancelling() else "nack"
+                self._unreported = _Result(action, message, type(error).__name__)
                 raise
             finally:
                 done.set()
@@ -162,18 +172,21 @@ class Consumer:
     def _handle(self, handler: Handler, message: Message) -> Operation[None]:
         try:
             yield partial(handler, message)
-        except Exception:
+        except Exception as error:
             log.exception("The handler failed on delivery %s.", message.delivery_id)
-            self._unreported = ("nack", message)
+            self._unreported = _Result("nack", message, type(error).__name__)
         else:
-            self._unreported = ("ack", message)
+            self._unreported = _Result("ack", message)
         yield from self._report(self._operations)
 
     def _report(self, operations: Operations) -> Operation[None]:
         """Send the last handler's result, unless Relay already has it."""
         if self._unreported:
-            action, message = self._unreported
-            yield from operations.update_leases(self._endpoint_id, action, [message])
+            action, message, reason = self._unreported
+            if action == "nack":
+                yield from operations.nack(self._endpoint_id, [message], reason)
+            else:
+                yield from operations.update_leases(self._endpoint_id, action, [message])
             self._unreported = None
 
     def _may_renew(self, message: Message, started: _Stopwatch) -> bool:

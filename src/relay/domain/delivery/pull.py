@@ -15,11 +15,13 @@ from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.auth.credentials import KEY_PREFIX
+from relay.domain.delivery.attempt import AttemptRecord, snippet_text
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy, next_retry_delay
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
+from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.reference import EndpointRef
 
 DEFAULT_MAX_AGE_SECONDS = 7 * 86_400.0
@@ -33,6 +35,10 @@ BATCH_EXPIRED = (
 )
 """The reason of an attempt that expired in a batch. The store counts those attempts by this text."""
 
+MAX_REASON_BYTES = 4 * 1024
+"""How much of a nack's reason is stored. It is as much as of an HTTP response."""
+
+_API_KEY = re.compile(f"{KEY_PREFIX}[A-Za-z0-9_-]+")
 _LEASE = re.compile(LEASE_SYNTAX)
 _RESPONDED = EndpointFeedback(responded=True)
 # The random draw that leaves a delay unchanged.
@@ -123,13 +129,19 @@ def acked_attempt(leased: LeasedDelivery) -> AttemptRecord:
     )
 
 
-def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> AttemptRecord:
+def nack_response(reason: str) -> str:
+    """Return a nack's reason as an attempt's response. A pull consumer's credential is its API key, so mask those."""
+    masked = _API_KEY.sub(MASK, reason.replace("\x00", ""))
+    return snippet_text(masked.encode(errors="replace")[:MAX_REASON_BYTES])
+
+
+def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float, response: str = "") -> AttemptRecord:
     """Return the attempt for a nack. `draw` is a random number in [0, 1) for jitter."""
     if leased.is_from_vendor and policy.for_vendors:
         policy = policy.for_vendors
     failures = leased.generation_attempt - leased.batch_expiries
     delay = next_retry_delay(policy, failed_attempt=failures, draw=draw)
-    return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")
+    return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")._replace(snippet=response)
 
 
 def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:

@@ -11,8 +11,9 @@ async def test_pages_show_a_pull_endpoint_and_its_attempts(harness, browser):
     await harness.relay.post_batch(2)
     acked, nacked = await consumer.receive()
     await consumer.settle("ack", acked)
-    await consumer.settle("nack", nacked)
+    await consumer.settle("nack", nacked, reason="no template for XXX")
     receipts = [f"receipts/{each['receipt_id']}" for each in (acked, nacked)]
     for path in ("endpoints", f"endpoints/{consumer.id}", f"endpoints/{consumer.id}/edit", *receipts):
         page = await browser.get(f"/console/{path}")
         assert (page.status, "None" in page.text) == (200, False), path
+    assert "no template for XXX" in (await browser.get(f"/console/{receipts[1]}")).text

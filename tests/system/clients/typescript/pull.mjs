@@ -36,6 +36,19 @@ const retried = await consume((count, stop) => {
 });
 assert.deepEqual(retried, { seen: ["0:1", "0:2", "1:1", "2:1"], errors: [failure] });
 
+// A nack names the error's class. It still counts at a gateway that rejects the field as unknown, as 0.14.0 does.
+for (const [field, response] of [['"reason"', "RangeError"], ['"reazon"', ""]]) {
+  const renaming = async (request, init) => fetch(request, { ...init, body: (await request.text()).replace('"reason"', field) });
+  const client = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.RELAY_TENANT, fetch: renaming });
+  await relay.send("pulled", 0);
+  const controller = new AbortController();
+  const failOnce = (message) => (message.attempt === 1 ? new Array(-1) : controller.abort(message));
+  await client.consume(id, failOnce, { signal: controller.signal, onError() {} });
+  const path = { id: controller.signal.reason.delivery_id };
+  const { attempts } = await relay.request("GET", "/v1/deliveries/{id}", { path });
+  assert.deepEqual([attempts[0].error_class, attempts[0].snippet], [null, response]);
+}
+
 // Aborting acknowledges the finished message and releases the others.
 assert.deepEqual(await consume((_, stop) => stop()), { seen: ["0:1"], errors: [] });
 assert.deepEqual(await take(2), ["1:1", "2:1"]);

@@ -11,7 +11,14 @@ from relay.services.pull import listen as listening
 from relay.services.pull import service
 from relay.services.pull.listen import ListenedEvents, ListenOptions
 from relay.services.pull.listen_signing import EventSigned, EventToSign, sign_event
-from relay.services.pull.models import LeasesApplied, LeasesGiven, LeasesToExtend, ReceivedDeliveries, ReceiveOptions
+from relay.services.pull.models import (
+    LeasesApplied,
+    LeasesGiven,
+    LeasesToExtend,
+    LeasesToReject,
+    ReceivedDeliveries,
+    ReceiveOptions,
+)
 from relay.services.search import client_for
 from relay.web.errors import ErrorCode
 
@@ -36,7 +43,7 @@ async def ack(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) -> 
 
 
 @router.operation("nack_leases", "POST /endpoints/{id}/nack", service.nack.permission, *_ERRORS)
-async def nack(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) -> LeasesApplied:
+async def nack(client: ApiClient, endpoint_id: EndpointId, body: LeasesToReject) -> LeasesApplied:
     """Reject leased deliveries. They are retried by the endpoint's retry policy. A stale lease changes nothing."""
     return await service.nack(client, endpoint_id, body)
 
