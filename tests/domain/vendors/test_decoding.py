@@ -52,6 +52,16 @@ def test_only_a_vendors_json_is_decoded(codec, content_type, city):
     assert text.encode() in searched_texts(body, content_type)
 
 
+@pytest.mark.parametrize("content_type", [JSON, f"{JSON}; charset=utf-8", f"{JSON}; charset=latin1"])
+@pytest.mark.parametrize(("damaged", "text"), [(b"\xc3", "Ã"), (b"\xe2\x82", "â\u201a"), (b"\x81\xff\xfe", "\x81ÿþ")])
+def test_damaged_character_leaves_the_valid_text_alone(content_type, damaged, text):
+    body = '{"city":"Zürich","cut":"'.encode() + damaged + b'"}'
+    decoded = f'{{"city":"Zürich","cut":"{text}"}}'.encode()
+    assert read(body, content_type).subject == "Zürich"
+    assert readable_payload(body, content_type, [VENDOR_MARK])[0] == decoded
+    assert decoded in searched_texts(body, content_type)
+
+
 def test_later_event_does_not_hide_an_unreadable_one():
     broken, ping = {"a.unknown": uuid4()}, {"a.unknown": uuid4()}
     assert SeenTypes(broken, broken).plus(SeenTypes(ping)) == SeenTypes(ping, broken)

@@ -1,7 +1,7 @@
-"""Decode a vendor's forms and JSON: as UTF-8, or else in the declared charset, or else as Windows-1252."""
+"""Decode a vendor's forms and JSON: as UTF-8, or else in the declared charset, or else with Windows-1252."""
 
 import re
-from codecs import BOM_UTF8, charmap_decode
+from codecs import BOM_UTF8
 from contextlib import suppress
 
 from relay.domain.events.charsets import CHARSET, reading_codec
@@ -13,6 +13,9 @@ JSON_START = re.compile(rb"(?:\xef\xbb\xbf)?\s*[\[{]")
 # Senders that declare one of these often send Windows-1252, as browsers do.
 _UNRELIABLE_CHARSET = re.compile(r"utf.*|.*ascii|latin-?1|iso-8859-1")
 DEFAULT_CHARSET = "cp1252"
+
+# Maps the surrogate by which `surrogateescape` represents an invalid byte to that byte's character.
+_INVALID_BYTES = {0xDC00 + byte: WINDOWS_1252[byte] for byte in range(0x80, 0x100)}
 
 
 def declared_charset(content_type: str) -> str | None:
@@ -27,11 +30,15 @@ def usable_charset(name: str) -> str:
 
 
 def decode_text(value: bytes, charset: str) -> str:
-    """Decode UTF-8, or else `charset`, or else Windows-1252, which keeps every byte."""
-    for attempt in ("utf-8", charset):
+    """Decode UTF-8, or else a declared `charset`. Otherwise, keep the valid UTF-8 and read the rest as Windows-1252.
+
+    No byte becomes a replacement character, which would merge different IDs and hide a subject from an erasure.
+    """
+    attempts = ("utf-8",) if charset == DEFAULT_CHARSET else ("utf-8", charset)
+    for attempt in attempts:
         with suppress(UnicodeDecodeError):
             return value.decode(attempt)
-    return charmap_decode(value, "strict", WINDOWS_1252)[0]
+    return value.decode(errors="surrogateescape").translate(_INVALID_BYTES)
 
 
 def as_utf8(value: bytes, charset: str) -> bytes:
