@@ -10,7 +10,7 @@ import msgspec
 
 from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.routing import InvalidEventType, check_event_type
-from relay.domain.events.type_from import TypeFrom, TypeHeader
+from relay.domain.events.type_from import UNSUPPORTED_TYPE_FROM, TypeFrom, TypeHeader
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.web.errors import ErrorCode, reject
 from relay.web.json_bodies import decode_json, decode_string
@@ -20,6 +20,9 @@ _open = allow_lone_surrogates(open_container)
 
 def read_source_type(type_from: TypeFrom, raw_headers: Iterable[tuple[bytes, bytes]], payload: bytes) -> str:
     """Return the event type from the header or body field that a source's `type_from` names."""
+    if type_from is UNSUPPORTED_TYPE_FROM:
+        detail = "This gateway does not support the source's type_from. Upgrade it, or change that option."
+        raise reject(ErrorCode.SOURCE_NOT_READY, detail)
     if isinstance(type_from, TypeHeader):
         wanted = type_from.name.encode()
         text = b", ".join([value for name, value in raw_headers if name == wanted]).decode("latin-1")

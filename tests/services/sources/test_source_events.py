@@ -61,6 +61,20 @@ async def test_type_comes_from_header(harness: Harness) -> None:
             assert await type_or_error(harness, await post(harness, secret, b'{"type":"a"}', *headers)) == result
 
 
+async def test_unsupported_type_from_affects_only_its_source(harness: Harness) -> None:
+    await authenticate(harness)
+    broken = await create_source(harness, auth=["bearer"], type_from="header:X-Topic")
+    await harness.sql("update sources set type_from = 'header:ce-type'")
+    other = await create_source(harness, name="other", auth=["bearer"])
+    body = b'{"type":"a"}'
+
+    assert await type_or_error(harness, await post(harness, other["secret"], body)) == "a"
+    assert await type_or_error(harness, await post(harness, broken["secret"], body)) == "source_not_ready"
+    assert await type_or_error(harness, await post(harness, broken["secret"], body, ("Relay-Event-Type", "b"))) == "b"
+    await patch(harness, broken, type_from=None)
+    assert await type_or_error(harness, await post(harness, broken["secret"], body)) == "a"
+
+
 async def test_type_from_is_kept_validated_and_removed(harness: Harness) -> None:
     await authenticate(harness)
     source = await create_source(harness, auth=["bearer", "hmac"], type_from="body:event")

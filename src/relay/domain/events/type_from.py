@@ -10,7 +10,9 @@ MAX_TYPE_FROM_LENGTH = 255
 MAX_PATH_DEPTH = 8
 
 _HEADER_NAME = re.compile(r"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
-_RESERVED_HEADER = re.compile(r"(?:proxy-)?authorization|cookie|(?:relay|ce)-.*", re.IGNORECASE)
+_RESERVED_HEADER = re.compile(r"(?:proxy-)?authorization|cookie|relay-.*", re.IGNORECASE)
+
+CLOUDEVENT_ADVICE = "a CloudEvent keeps its ce-* headers without an option, and /v1/events reads its type and ID"
 
 
 class InvalidTypeFrom(ValueError):
@@ -33,6 +35,9 @@ class TypeField:
 
 TypeFrom = TypeHeader | TypeField
 
+UNSUPPORTED_TYPE_FROM = TypeHeader("")
+"""Stands for a stored setting that this version cannot parse, as when a newer version wrote it."""
+
 
 def parse_type_from(text: str) -> TypeFrom:
     """Parse a setting such as `header:X-GitHub-Event` or `body:event.type`, or raise `InvalidTypeFrom`."""
@@ -42,6 +47,14 @@ def parse_type_from(text: str) -> TypeFrom:
     if place == "body":
         return _parse_field(name)
     raise InvalidTypeFrom("use header:NAME or body:FIELD, such as header:X-GitHub-Event or body:event.type")
+
+
+def stored_type_from(text: str) -> TypeFrom:
+    """Parse a stored setting. An invalid one is not an error here, so that it affects only its own source."""
+    try:
+        return parse_type_from(text)
+    except InvalidTypeFrom:
+        return UNSUPPORTED_TYPE_FROM
 
 
 def check_type_from(text: str) -> str:
@@ -54,7 +67,9 @@ def _parse_header(name: str) -> TypeHeader:
     if not _HEADER_NAME.fullmatch(name):
         raise InvalidTypeFrom("put a header name without spaces after the colon, such as header:X-GitHub-Event")
     if _RESERVED_HEADER.fullmatch(name):
-        raise InvalidTypeFrom("use another header: credentials, Relay-* and ce-* headers are reserved")
+        raise InvalidTypeFrom("use another header: credentials and Relay-* headers are reserved")
+    if name.lower().startswith("ce-"):
+        raise InvalidTypeFrom(f"use another header: {CLOUDEVENT_ADVICE}")
     return TypeHeader(name.lower())
 
 
