@@ -10,13 +10,16 @@ from urllib.parse import parse_qsl
 import pytest
 
 from relay.domain.delivery import results
+from relay.domain.delivery.headers import NO_CONTENT_TYPE_MARK
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.events import ordering_key
+from relay.domain.events.source_test import TEST_MARK
 from relay.transports.aws import calls
 from relay.transports.http import request as http
 from relay.transports.message import prepare_messages
 from relay.transports.pubsub.publish import publish_body
+from relay.transports.rabbitmq.connector import _properties
 from tests.support.deliveries import claimed, destination
 
 TARGET = destination(url="amqps://mq.example.com/?exchange=all-orders")
@@ -28,7 +31,7 @@ def build(delivery, prepared=PREPARED):
 
 
 def test_ten_attributes_have_the_values_of_the_http_headers():
-    delivery = claimed(forwarded=((ordering_key.HEADER, "order 1"), ("ce-id", "1")), payload=b"\xff\0")
+    delivery = claimed(forwarded=((ordering_key.HEADER, "order 1"),), payload=b"\xff\0")
     message, request = build(delivery), build(delivery, http.prepare(TARGET, user_agent="", timeout_seconds=1))
     assert (message.body, message.group_key, len(message.attributes)) == (b"\xff\0", "order 1", 10)
     assert message.attributes.items() <= set(request.headers)
@@ -148,6 +151,51 @@ def test_sqs_and_sns_keep_the_whole_envelope_in_one_attribute(count):
     assert len(attributes) == calls.MAX_ATTRIBUTES
     assert {"Relay-Signature", "Relay-Timestamp", "Relay-Receipt-Id", "Relay-Event-Id"} <= attributes.keys()
     assert packed in published.values()
+
+
+def sqs_attributes(message):
+    queue = SimpleNamespace(account="1", name="orders", is_fifo=False)
+    attributes = json.loads(calls.send_message(queue, message, origin="").body)["MessageAttributes"]
+    return {name: attribute["StringValue"] for name, attribute in attributes.items()}
+
+
+@pytest.mark.parametrize("count", range(len(CROWDING) + 1))
+def test_a_test_event_stays_marked_within_the_limit_of_sqs(count):
+    attributes = sqs_attributes(enveloped(TEST_MARK, *CROWDING[:count])[0])
+    assert len(attributes) == calls.MAX_ATTRIBUTES
+    assert json.loads(attributes["Relay-Event-Envelope"])["Relay-Test"] == "true"
+    assert ("Relay-Test" in attributes) is (count < 2)
+
+
+CLOUDEVENT = {"ce-specversion": "1.0", "ce-id": "1", "ce-type": "a", "ce-subject": "Malmö", "ce-source": "/stock"}
+
+
+def test_a_cloudevent_keeps_its_attributes_and_gets_no_content_type():
+    message = build(claimed(forwarded=(*CLOUDEVENT.items(), NO_CONTENT_TYPE_MARK)))
+    (published,) = json.loads(publish_body(message))["messages"]
+    stored = {name.removeprefix("x-amz-meta-"): value for name, value in calls.put_object("/key", message).headers}
+    properties = _properties(message)
+    for attributes in (message.attributes, published["attributes"], stored, properties.headers):
+        assert (CLOUDEVENT | {"ce-subject": "Malm%C3%B6"}).items() <= attributes.items()
+        assert not [name for name in attributes if "content-type" in name.lower()]
+    assert properties.content_type is None
+
+
+@pytest.mark.parametrize(
+    ("others", "added"),
+    [((), {"ce-source"}), ((NO_CONTENT_TYPE_MARK,), {"ce-source", "ce-subject"}), ((("x-shop", "a"),), set())],
+)
+def test_a_cloudevents_attributes_take_only_the_free_places_in_sqs(others, added):
+    plain = sqs_attributes(build(claimed(forwarded=others)))
+    assert sqs_attributes(build(claimed(forwarded=(*CLOUDEVENT.items(), *others)))).keys() == plain.keys() | added
+
+
+def test_a_cloudevents_attributes_never_make_a_service_reject_a_message():
+    long_name = "ce-" + "n" * 300
+    forwarded = (("ce-source", "é" * 30_000), (long_name, "1"), ("ce-id", "1"))
+    message = build(claimed(forwarded=forwarded, payload=b"a" * (calls.MAX_MESSAGE_BYTES - 2_000)))
+    for attributes in (sqs_attributes(message), _properties(message).headers):
+        assert [name for name in attributes if name.startswith("ce-")] == ["ce-id"]
 
 
 def test_a_bucket_and_a_topic_keep_the_envelope_when_other_attributes_do_not_fit():

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 
-from relay.domain.delivery.headers import ENCODING_HEADER
+from relay.domain.delivery.headers import ENCODING_HEADER, NO_CONTENT_TYPE_MARK
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import RequestOptions, SendResult
 from relay.domain.endpoints.config import EndpointConfig, HttpMethod
@@ -123,7 +123,8 @@ class TransformedDestination:
         """Build the request as the original destination would, with the script's output as the payload."""
         digest = sha256(self.output.body).digest()
         if digest != claimed.payload_sha256:  # The event's content type and encoding do not describe a changed body.
-            forwarded = tuple((name, value) for name, value in claimed.forwarded if name != ENCODING_HEADER)
+            outdated = (ENCODING_HEADER, NO_CONTENT_TYPE_MARK[0])
+            forwarded = tuple((name, value) for name, value in claimed.forwarded if name not in outdated)
             claimed = claimed._replace(content_type="application/json", forwarded=forwarded)
         claimed = claimed._replace(payload=self.output.body, payload_sha256=digest)
         target = self.original

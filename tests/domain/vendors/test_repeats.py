@@ -34,6 +34,8 @@ def request(name=b"signature", value=b"", body=b""):
         ("shopify", b"x-shopify-shop-domain", 2),
         ("basic", b"x-acme-delivery-id", 2),
         ("basic", b"x-acme-event", 2),
+        ("basic", b"ce-id", 2),
+        ("basic", b"ce-source", 2),
     ],
 )
 def test_only_an_events_own_headers_tell_requests_apart(provider, header, requests):

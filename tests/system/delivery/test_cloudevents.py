@@ -1,5 +1,6 @@
 """Send and receive CloudEvents through Relay with the official Python SDK, and check trace context propagation."""
 
+from base64 import b64decode
 from datetime import UTC, datetime
 from typing import Any
 from uuid import uuid4
@@ -12,6 +13,7 @@ from cloudevents.core.v1.event import CloudEvent
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.extras.testkit.arrivals import Arrival
 from tests.support.installation import Service, add_endpoint, api
+from tests.support.releases import RELEASES, ReleasedCode
 from tests.support.servers.manual_receiver import ManualReceiver
 from tests.support.servers.receiver import Receiver
 from tests.system.conftest import SharedRelay
@@ -35,6 +37,7 @@ EVENTS = {
     "json": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/json"}, {"amount": 1.0, "text": "é\u2028"}),
     "text": CloudEvent({**ATTRIBUTES, "datacontenttype": "text/plain; charset=utf-8"}, "Grüße"),
     "bytes": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/octet-stream"}, bytes(range(256))),
+    "no content type": CloudEvent(dict(ATTRIBUTES), {"env": "prod"}),
     "required attributes only": CloudEvent(
         {"type": "a", "source": "/a", "id": "1", "datacontenttype": "application/json"}, {}
     ),
@@ -93,6 +96,84 @@ async def test_sdk_events_round_trip_in_both_modes(running: SharedRelay, receive
         assert parsed.get_data() == event.get_data()
         ce_headers = {name: value for name, value in arrival.headers if name.startswith("ce-")}
         assert ce_headers == {name: value for name, value in message.headers.items() if name.startswith("ce-")}
+
+
+def as_read(message):
+    event = http.from_http_event(message)
+    return event.get_attributes(), event.get_data()
+
+
+def pulled_message(pulled):
+    content_type = {"content-type": pulled["content_type"]} if pulled["content_type"] else {}
+    return HTTPMessage(pulled["headers"] | content_type, b64decode(pulled["payload_base64"]))
+
+
+@pytest.mark.parametrize("route", ["events", "ingest URL"])
+async def test_sdk_reads_the_same_event_by_push_and_by_pull(installation, receiver, route):
+    sent = {}
+    for event in EVENTS.values():
+        for emit in EMITTERS.values():
+            event_id = str(uuid4())
+            sent[event_id] = emit(CloudEvent({**event.get_attributes(), "id": event_id}, event.get_data()))
+    installation.create_key()
+    gateway, _ = installation.gateway(), installation.dispatcher()
+    types = {"event_types": ["token.*"]} if route == "ingest URL" else {}
+    with api(gateway) as client:
+        url = "/v1/events"
+        if route == "ingest URL":
+            source = {"name": "shop", "provider": "token", "forward_to": receiver.url("/ok/handler")}
+            url = client.post("/v1/sources", json=source).raise_for_status().json()["ingest_url"]
+        add_endpoint(gateway, receiver.url(), **types)
+        endpoint = client.post("/v1/endpoints", json={"transport": "pull", "name": "pull", **types}).json()["id"]
+        for message in sent.values():
+            client.post(url, content=message.body, headers=message.headers).raise_for_status()
+        pulled = client.post(f"/v1/endpoints/{endpoint}/receive", json={"max": len(sent)}).json()["data"]
+
+    copies = 1 if route == "events" else 2  # The source's handler gets one too.
+    arrivals = receiver.wait_for(copies * len(sent), DELIVERED_SECONDS)
+    assert len(pulled) == len(sent)
+    for message in (*(HTTPMessage(dict(each.headers), each.body) for each in arrivals), *map(pulled_message, pulled)):
+        attributes, data = as_read(message)
+        assert (attributes, data) == as_read(sent[attributes["id"]])
+        assert "relay-no-content-type" not in message.headers
+
+
+async def test_only_a_cloudevent_with_its_own_body_has_no_content_type(running, receiver):
+    script = {"code": "function handler(webhook) { webhook.payload = {a: 1}; return webhook }", "enabled": True}
+    add_endpoint(running.gateway, receiver.url(), event_types=["plain"])
+    add_endpoint(running.gateway, receiver.url(), event_types=["script"], transformation=script)
+    add_endpoint(running.gateway, receiver.url(), event_types=["custom"], headers={"Content-Type": "text/plain"})
+    post(running.gateway, HTTPMessage({"relay-event-type": "plain"}, b"{}"))
+    for event_type in ("script", "custom"):
+        post(running.gateway, http.to_binary_event(CloudEvent({"type": event_type, "source": "/a"}, {})))
+
+    arrivals = receiver.wait_for(3, DELIVERED_SECONDS)
+    assert {each.header("relay-event-type"): each.header("content-type") for each in arrivals} == {
+        "plain": "application/octet-stream",
+        "script": "application/json",
+        "custom": "text/plain",
+    }
+
+
+async def test_0_14_sends_the_default_content_type_and_not_the_mark(installation, receiver, tmp_path_factory):
+    gateway = installation.gateway()
+    release = next(each for each in RELEASES if each.version == "0.14.0")
+    with ReleasedCode(release, tmp_path_factory.mktemp("released")).running_in(installation):
+        old_gateway, _ = installation.gateway(), installation.dispatcher()
+    add_endpoint(gateway, receiver.url())
+    with api(gateway) as client:
+        endpoint = client.post("/v1/endpoints", json={"transport": "pull", "name": "pull"}).json()["id"]
+    for service in (gateway, old_gateway):
+        post(service, http.to_binary_event(CloudEvent({"type": "a", "source": "/a"}, {"env": "prod"})))
+    marked = await installation.fetch("select from journal where forwarded::text like '%relay-no-content-type%'")
+    assert len(marked) == 1
+
+    first, second = receiver.wait_for(2, DELIVERED_SECONDS)
+    assert dict(first.headers).keys() == dict(second.headers).keys()
+    assert first.header("content-type") == second.header("content-type") == "application/octet-stream"
+    with api(old_gateway) as client:
+        pulled = client.post(f"/v1/endpoints/{endpoint}/receive", json={"max": 2}).json()["data"]
+    assert [(each["content_type"], each["headers"]) for each in pulled] == [("application/octet-stream", {})] * 2
 
 
 async def test_each_attempt_passes_the_trace_on_without_a_collector(running: SharedRelay) -> None:

@@ -3,17 +3,13 @@
 from datetime import UTC
 from urllib.parse import parse_qs
 
-from relay.domain.delivery.headers import QUERY_HEADER, is_reserved
+from relay.domain.delivery.headers import QUERY_HEADER, cloudevent_headers, vendor_headers
 from relay.domain.transformations.script import ScriptInput
 
 
 def describe_event(given: ScriptInput) -> dict[str, object]:
     """Return the event's ID, its arrival time, its forwarded vendor or CloudEvents headers, and its query."""
-    headers = {}
-    for name, value in given.forwarded:
-        is_cloudevents_header = name.startswith("ce-")
-        if is_cloudevents_header or not is_reserved(name):
-            headers[name] = value
+    headers = vendor_headers(given.forwarded) | cloudevent_headers(given.forwarded)
     query = dict(given.forwarded).get(QUERY_HEADER)  # The request's query is stored among the headers.
     parameters = parse_qs(query, keep_blank_values=True) if query else {}
     return {

@@ -29,6 +29,7 @@ A retry may hash the body once for each repeat.
 # options do not name them. It leaves out `x-request-id`, because proxies set that.
 _NAMES_AN_EVENT = re.compile(
     rb"(?:delivery|event|message|notification|topic|webhook)(?:[-_]?(?:id|key|name|type|uuid))?$|idempotency"
+    rb"|^ce-(?:id|source)$"
 )
 _WRONG_SECRET = (
     Rejection.SECRET_MISSING,

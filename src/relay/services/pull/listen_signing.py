@@ -10,6 +10,7 @@ from pydantic import Field, field_validator
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
+from relay.domain.delivery.headers import sent_content_type
 from relay.domain.events.source_test import TEST_MARK
 from relay.domain.vendors.original import find_original
 from relay.domain.vendors.signatures.passwords import Password
@@ -78,7 +79,7 @@ async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
             url=given.url,
             body=event.payload,
             now=ctx.deps.runtime.now().timestamp(),
-            headers=[("content-type", event.content_type)],
+            headers=[("content-type", sent_content_type(event.content_type, event.forwarded))],
             token_key=vendor.token_key,
         )
     except CannotSign as error:

@@ -23,6 +23,9 @@ from relay.transports.message import Message
 from relay.transports.rabbitmq.close_reasons import CloseAndBlockReasons
 from relay.transports.rabbitmq.url import MAX_SHORT_STRING_BYTES, PORTS, Exchange
 
+MAX_HEADER_NAME_LENGTH = 128
+MAX_HEADER_BYTES = 120 * 1024  # A message's properties must fit in one frame, which has 128 KiB by default.
+
 PERSISTENT = 2
 """The `delivery_mode` of a message that RabbitMQ writes to disk."""
 
@@ -281,10 +284,17 @@ class _CountingReader(asyncio.StreamReader):
         super().feed_data(data)
 
 
+def _headers_fit(headers: dict[str, str]) -> bool:
+    # Each header also has a type and two lengths, which take six bytes.
+    size = sum(len(name) + len(value) + 6 for name, value in headers.items())
+    return size <= MAX_HEADER_BYTES and max(map(len, headers)) <= MAX_HEADER_NAME_LENGTH
+
+
 def _properties(message: Message) -> spec.Basic.Properties:
+    content_type = message.attributes.get("Content-Type")
     return spec.Basic.Properties(
-        content_type=if_short(message.attributes["Content-Type"]),
-        headers=dict(message.attributes),
+        content_type=if_short(content_type) if content_type else None,
+        headers=dict(message.attributes_within(_headers_fit)),
         delivery_mode=PERSISTENT,
         message_id=message.deduplication_id,
         message_type=if_short(message.event_type),

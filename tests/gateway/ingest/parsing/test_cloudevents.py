@@ -72,9 +72,9 @@ def test_duplicate_header_is_rejected() -> None:
 
 
 def test_headers_are_forwarded_unchanged() -> None:
-    assert parse_binary({"ce-subject": "Euro%20%e2%82%AC", "ce-ext": '"a b"'}) == ParsedCloudEvent(
-        EVENT, (*REQUIRED_HEADERS.items(), ("ce-subject", "Euro%20%e2%82%AC"), ("ce-ext", '"a b"'))
-    )
+    assert parse_binary(
+        {"content-type": "a/b", "ce-subject": "Euro%20%e2%82%AC", "ce-ext": '"a b"'}
+    ) == ParsedCloudEvent(EVENT, (*REQUIRED_HEADERS.items(), ("ce-subject", "Euro%20%e2%82%AC"), ("ce-ext", '"a b"')))
 
 
 @pytest.mark.parametrize(

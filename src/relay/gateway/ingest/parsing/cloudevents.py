@@ -12,8 +12,9 @@ from typing import Annotated, NamedTuple, assert_never
 
 import msgspec
 
+from relay.domain.delivery.headers import NO_CONTENT_TYPE_MARK
 from relay.domain.events import cloudevents
-from relay.domain.events.cloudevents import CloudEvent, InvalidCloudEvent
+from relay.domain.events.cloudevents import MAX_HEADER_BYTES, CloudEvent, InvalidCloudEvent
 from relay.domain.events.lazy_json import batches, open_container
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.gateway.ingest.parsing.headers import (
@@ -28,9 +29,6 @@ from relay.gateway.ingest.parsing.headers import (
 )
 from relay.web.errors import ErrorCode, ProblemError, reject
 from relay.web.json_bodies import decode_json
-
-MAX_HEADER_BYTES = 64 * 1024
-"""Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""
 
 STRUCTURED_CONTENT_TYPE = "application/cloudevents+json"
 
@@ -124,6 +122,8 @@ def _read_headers(headers: Headers) -> ParsedCloudEvent:
         raise _malformed(f"the ce- headers can total at most {MAX_HEADER_BYTES} bytes")
     if "datacontenttype" in attributes:
         raise _malformed("in binary mode, use the Content-Type header instead of ce-datacontenttype")
+    if not headers.get(CONTENT_TYPE):
+        forwarded.append(NO_CONTENT_TYPE_MARK)
     return ParsedCloudEvent(_validate(attributes), tuple(forwarded))
 
 
