@@ -173,6 +173,18 @@ async def test_operator_erases_in_the_tenants_that_it_would_list(harness, organi
     assert await erased("*") == (3, "*")
 
 
+async def test_operator_without_a_tenant_is_refused_only_if_its_own_has_no_match(harness, organization):
+    organization.act_in("ada")
+    await harness.post_event(relay_subject=SUBJECT)
+    harness.default_headers[:] = [bearer((await harness.credentials.key("operator")).secret)]
+
+    refused = await harness.send("POST", "/v1/erasures", {"subject": SUBJECT})
+    assert (refused.status, refused.json()["code"], await harness.count("erasures")) == (400, "bad_filter", 0)
+
+    await harness.post_event(relay_subject=SUBJECT)
+    assert (await harness.send("POST", "/v1/erasures", {"subject": SUBJECT})).json()["count"] == 1
+
+
 async def test_backfill_clears_the_channels_of_erased_events(harness, organization):
     for customer, kept in (("ada", 1000), ("bob", 1)):
         organization.act_in(customer)

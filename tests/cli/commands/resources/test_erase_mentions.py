@@ -133,6 +133,20 @@ def test_organization_must_name_a_scope_if_a_customer_has_a_match(acme, selectio
     assert erased(acme) == {own, of_customer}
 
 
+@pytest.mark.parametrize("option", ["--search {}@example.com", "--subject {}"])
+def test_operator_must_name_a_tenant_if_only_others_have_a_match(acme, option):
+    person = f"user_{acme.id}"
+    receipt = post(acme, json.dumps({"to": f"{person}@example.com"}), relay_subject=person)
+    erase, shell = f"events erase {option.format(person)} --yes", acme.shell_in("acct_default", "operator")
+
+    assert (shell.run(*erase.split()).returncode, erased(acme)) == (1, set())
+    for finds_nothing in (f"{erase} --tenant acct_default", f"events erase {option.format('nobody')} --yes"):
+        assert acme.run(finds_nothing, shell=shell)[0]["count"] == 0
+    assert acme.run(erase, shell=acme.shell_in("acct_default", "admin"))[0]["count"] == 0
+    acme.run(f"{erase} --tenant {acme.id}", shell=shell)
+    assert erased(acme) == {receipt}
+
+
 def test_waiting_erasure_prints_its_deadline_and_succeeds(acme):
     acme.add(acme.id)
     post(acme, "{}", relay_subject="user_2")
