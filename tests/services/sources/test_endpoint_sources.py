@@ -132,11 +132,22 @@ async def test_invalid_links_name_their_field(harness, sources):
         assert error_summary(await harness.send("POST", ENDPOINTS, {"url": URL, **fields})) == (422, "invalid", [field])
 
 
-async def test_forward_to_adds_each_url_once(harness, code):
+async def test_forward_to_never_adds_a_second_handler(harness, code):
+    change = {"forward_to": OTHER_URL, "expect_every_seconds": 3600}
+    refused = await harness.send("PATCH", f"{SOURCES}/{code['id']}", change)
+    assert error_summary(refused) == (422, "invalid", ["/forward_to"])
+
+    repeated = await patch(harness, code, forward_to=URL)
+    assert (repeated["endpoint"]["id"], repeated["expect_every_seconds"]) == (code["endpoint"]["id"], None)
+    assert await harness.count("endpoints") == 1
+
+
+async def test_forward_to_reuses_either_of_two_handlers(harness, code):
     await harness.create()
+    await harness.create(url=OTHER_URL, source="code", name="code-2")
     for url in (URL, OTHER_URL, OTHER_URL):
         changed = await patch(harness, code, forward_to=url)
-        assert await link(harness, changed["endpoint"]) == ("code", True, SECRET)
+        assert (await link(harness, changed["endpoint"]))[:2] == ("code", True)
     expected = [code["endpoint"]["id"], changed["endpoint"]["id"]]
     assert [each["id"] for each in (await harness.pages(SOURCES))[0]["endpoints"]] == expected
     assert [each["name"] for each in await harness.pages(f"{ENDPOINTS}?source=code")] == ["code-2", "code"]
