@@ -27,8 +27,8 @@ def open_chores(root, release):
 
 
 def files_with_overdue_shims(root, release):
-    for path in sorted([*(root / "src").rglob("*"), *(root / "ops").rglob("*")]):
-        is_code = path.is_file() and path.suffix in (".py", ".sql", ".sh", "")
+    for path in sorted([*(root / "src").rglob("*"), *(root / "ops").rglob("*"), *root.glob("clients/*/src/**/*")]):
+        is_code = path.is_file() and path.suffix in (".py", ".sql", ".sh", ".ts", "")
         if is_code and "migrations" not in path.parts:
             ends = SHIM_MARKER.findall(path.read_text(encoding="utf-8"))
             if any(parse_version(end) <= parse_version(release) for end in ends):

@@ -49,6 +49,7 @@ def write_files(root, files):
     [
         ("src/shim.py", "# Remove in 1.2.0."),
         ("ops/server/install", "# Remove in 1.2.0."),
+        ("clients/typescript/src/client.ts", "// Remove in 1.2.0."),
         ("src/relay/store/db/functions/upgrade/gated_features.sql", "return query values ('1.1.0', 'priority', true);"),
         ("docs/releases/1.2.0.md", None),
         ("docs/releases/1.1.0.md", ""),
