@@ -27,8 +27,10 @@ class Application(TransactionTestCase):
 
     test_rows_do_not_leak_again = test_rows_do_not_leak
 
-    def test_a_claim_outside_atomic_warns(self):
-        with self.assertWarns(inbox.NoTransactionWarning):
+    def test_a_claim_outside_atomic_raises(self):
+        with self.assertRaisesRegex(RuntimeError, "transaction"):  # noqa: PT027 - Django runs this test
+            inbox.claim(connection, "a")
+        with transaction.atomic():
             assert inbox.claim(connection, "a")
 
 

@@ -177,13 +177,13 @@ async def test_async_and_sqlmodel_sessions(async_engine):
         assert sorted(await connection.scalars(sa.select(outbox_table(metadata()).c.payload))) == [b"0", b"1", b"2"]
 
 
-async def test_a_claim_warns_under_autocommit(engine, async_engine):
+async def test_a_claim_raises_under_autocommit(engine, async_engine):
     autocommit = engine.execution_options(isolation_level="AUTOCOMMIT")
-    with orm.Session(autocommit) as session, pytest.warns(inbox.NoTransactionWarning):
-        assert inbox.claim(session, "a")
+    with orm.Session(autocommit) as session, pytest.raises(RuntimeError, match="transaction"):
+        inbox.claim(session, "a")
     async with async_engine.execution_options(isolation_level="AUTOCOMMIT").begin() as connection:
-        with pytest.warns(inbox.NoTransactionWarning):
-            assert await inbox.claim(connection, "b")
+        with pytest.raises(RuntimeError, match="transaction"):
+            await inbox.claim(connection, "b")
 
 
 def test_alembic_adopts_released_tables(engine):

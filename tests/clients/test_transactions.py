@@ -158,16 +158,14 @@ def test_an_envelope_and_an_encoder_shape_the_stored_bytes(db):
 
 
 @pytest.mark.parametrize("driver", ["psycopg", "sqlite3"])
-def test_a_claim_warns_only_outside_a_transaction(db, driver):
+def test_a_claim_raises_outside_a_transaction(db, driver):
     with closing(db if driver == "psycopg" else sqlite3.connect(":memory:", isolation_level=None)) as connection:
         inbox.create_table(connection)
-        with pytest.raises(inbox.NoTransactionWarning):  # A warning that is an error must not record the claim.
-            inbox.claim(connection.cursor(), "a")
-        with pytest.warns(inbox.NoTransactionWarning) as caught:
-            assert inbox.claim(connection, "a")
-        assert caught[0].filename == __file__
+        for handle in (connection, connection.cursor()):
+            with pytest.raises(RuntimeError, match="transaction"):
+                inbox.claim(handle, "a")
         connection.execute("begin")
-        assert not inbox.claim(connection, "a")
+        assert inbox.claim(connection, "a")
 
 
 @pytest.mark.parametrize(
@@ -185,13 +183,12 @@ async def test_an_async_claim_needs_a_transaction_and_an_await(db, shared_dsn, c
         await inbox.create_table(connection)
         with pytest.raises(TypeError):
             bool(inbox.claim(connection, "a"))
-        with pytest.warns(inbox.NoTransactionWarning) as caught:
-            assert await inbox.claim(connection, "a")
-        assert caught[0].filename == __file__
+        with pytest.raises(RuntimeError, match="transaction"):
+            await inbox.claim(connection, "a")
         await connection.execute("begin")
         claim = inbox.claim(connection, "a")
         assert inspect.iscoroutine(claim)
-        assert await asyncio.create_task(claim) is False
+        assert await asyncio.create_task(claim) is True
     finally:
         await connection.close()
 

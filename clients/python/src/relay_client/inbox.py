@@ -5,17 +5,14 @@ the result. No function commits your transaction.
 """
 
 import re
-import sys
-import warnings
 from collections.abc import Coroutine, Generator
-from functools import partial
 from types import CoroutineType
 from typing import Any, NoReturn, overload
 
 from relay_client._database import AsyncConnection, Query, execute
 from relay_client._tables import create_statement
 
-__all__ = ["SCHEMA", "NoTransactionWarning", "claim", "create_table"]
+__all__ = ["SCHEMA", "claim", "create_table"]
 
 _TABLE = """create table if not exists relay_inbox (
     id text primary key,
@@ -36,15 +33,6 @@ _SQLITE_SCHEMA = (
 _INSERT = """insert into relay_inbox (id, created_at) values (%(id)s, current_timestamp)
 on conflict do nothing returning 1"""
 
-_NO_TRANSACTION = (
-    "inbox.claim was called outside a transaction, so the claim commits at once. If your handler then fails, the retry "
-    "is dropped as a duplicate and the event is lost. Claim and apply the event in one transaction."
-)
-
-
-class NoTransactionWarning(RuntimeWarning):
-    """`claim` was called outside a transaction, which can lose the event."""
-
 
 @overload
 def create_table(connection: AsyncConnection) -> Coroutine[Any, Any, None]: ...  # type: ignore[overload-overlap]  # async first
@@ -63,21 +51,18 @@ def claim(connection: object, delivery_id: str) -> object:
     """Record a delivery in the current transaction. Return True if it is new, and False if it is a duplicate.
 
     Apply the event in the same transaction, so that a rollback also undoes the claim. A concurrent duplicate waits for
-    the first transaction to end. Outside a transaction, this issues a `NoTransactionWarning` first.
+    the first transaction to end. Outside a transaction, this raises `RuntimeError` and writes nothing.
     """
     _check_id(delivery_id)
-    caller = sys._getframe(1)  # An async claim runs on another stack, where `stacklevel` cannot find the caller.
-    warn = partial(
-        warnings.warn_explicit,
-        _NO_TRANSACTION,
-        NoTransactionWarning,
-        caller.f_code.co_filename,
-        caller.f_lineno,
-        caller.f_globals.get("__name__", "<unknown>"),
-        caller.f_globals.setdefault("__warningregistry__", {}),
-    )
-    result = execute(connection, Query([_INSERT], {"id": delivery_id}, on_autocommit=warn), bool)
+    result = execute(connection, Query([_INSERT], {"id": delivery_id}, on_autocommit=_reject_autocommit), bool)
     return result if isinstance(result, bool) else _PendingClaim(result)
+
+
+def _reject_autocommit() -> NoReturn:
+    raise RuntimeError(
+        "inbox.claim was called outside a transaction, so a handler that fails would lose the event. "
+        "Claim and apply the event in one transaction, such as Django's `transaction.atomic()`."
+    )
 
 
 def _check_id(value: object) -> None:
