@@ -50,7 +50,16 @@ def test_accepts_a_signature_among_several_header_values(profile, prefix):
     headers = {name: value for name, value in signed(profile).items() if name.startswith(prefix)}
     name = f"{prefix}-signature"
     lines = ["v1,b3RoZXI=", *headers[name].split(), "v1,b3RoZXI="]
-    verify(BODY, headers | {name: lines}, NEW.expose())
+    for value in (lines, ", ".join(lines), ",".join(lines)):
+        verify(BODY, headers | {name: value}, NEW.expose())
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_accepts_a_header_that_comes_as_two_pairs(profile):
+    pairs = list(signed(profile).items())
+    others = [(name.upper(), "other") for name, _ in pairs if "signature" in name.lower()]
+    for given in (pairs + others, others + pairs, pairs * 2):
+        verify(BODY, given, NEW.expose(), **options_for(profile) or {})
 
 
 def test_profile_excludes_the_others():

@@ -11,6 +11,7 @@ const CONTAINS_PUBLIC_KEY = /whpk_[A-Za-z0-9+/]{40}/;
 const PUBLIC_KEY = /^whpk_[A-Za-z0-9+/]{43}=$/;
 const ED25519_SIGNATURE = /^[A-Za-z0-9+/]{86}==$/;
 const MAX_ED25519_SIGNATURES = 16;
+const SPACE_SEPARATED = ["webhook-signature", "svix-signature"];
 
 export interface VerifyOptions {
   /** The maximum difference between the signature's timestamp and this clock, in seconds. The default is 300. */
@@ -57,10 +58,8 @@ export function findCandidates(
   }
   const raw = typeof body === "string" ? utf8(body) : copyBytes(body);
   if (!raw) throw new TypeError("`body` must be the raw request body, not parsed JSON.");
-  const pairs = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
-  const lowered = new Map(pairs.map(([name, value]) => [name.toLowerCase(), String(value ?? "").trim()]));
   const profile = options?.profile;
-  const found = parse(lowered).filter((each) => each.signatures.length && (!profile || profile === each.profile));
+  const found = parse(byName(headers)).filter((each) => each.signatures.length && (!profile || profile === each.profile));
   if (!found.length) throw new InvalidSignature("The request has no signature.");
   // Otherwise, an expired signature of another profile could pass as one without a timestamp.
   const allowed = profile ? found : found.filter((each) => each.profile !== "github");
@@ -102,9 +101,21 @@ export function checkCandidates(
   }
 }
 
+/** Return each header by its lowercase name. Its lines come as an array, or as pairs with the same name. */
+function byName(headers: RequestHeaders): Map<string, string> {
+  const lines = new Map<string, string[]>();
+  for (const [given, value] of Symbol.iterator in headers ? headers : Object.entries(headers)) {
+    const name = given.toLowerCase();
+    lines.set(name, [...(lines.get(name) ?? []), ...[value ?? []].flat().map(String)]);
+  }
+  // An ID or a timestamp that is given twice counts once.
+  const join = (name: string, each: string[]) => [...new Set(each)].join(SPACE_SEPARATED.includes(name) ? " " : ",").trim();
+  return new Map([...lines].map(([name, each]) => [name, join(name, each)]));
+}
+
 function parse(headers: Map<string, string>): Signed[] {
   const get = (name: string) => headers.get(name) ?? "";
-  const values = (name: string, label: string, separator = ",") =>
+  const values = (name: string, label: string, separator: string | RegExp = ",") =>
     get(name)
       .split(separator)
       .map((part) => part.trim())
@@ -113,8 +124,9 @@ function parse(headers: Map<string, string>): Signed[] {
   const timed = (profile: Profile, timestamp: string, signatures: string[], id = ""): Signed => {
     return { profile, timestamp, prefix: `${id}${timestamp}.`, signatures };
   };
+  // A space separates these signatures, but a web server may have joined the header's lines with a comma.
   const standard = (profile: Profile, name: string, label = "v1,") =>
-    timed(profile, get(`${name}-timestamp`), values(`${name}-signature`, label, " "), `${get(`${name}-id`)}.`);
+    timed(profile, get(`${name}-timestamp`), values(`${name}-signature`, label, /,? |,(?=v1a?,)/), `${get(`${name}-id`)}.`);
   return [
     timed("relay", get("relay-timestamp"), values("relay-signature", "v1=")),
     standard("standard", "webhook"),

@@ -15,6 +15,8 @@ _CONTAINS_PUBLIC_KEY = re.compile("whpk_[A-Za-z0-9+/]{40}")
 """Anyone can know a public key, so it is never an HMAC secret, even if it was copied with quotes or without padding."""
 _PUBLIC_KEY = re.compile("whpk_[A-Za-z0-9+/]{43}=")
 _MAX_ED25519_SIGNATURES = 16
+_SPACE = ",? |,(?=v1a?,)"
+"""The separator of Standard Webhooks signatures. A web server may have joined the header's lines with a comma."""
 
 
 class _Headers(Protocol):
@@ -77,15 +79,21 @@ def verify(
 
 
 def _by_name(headers: _Headers | Iterable[tuple[Any, Any]]) -> dict[str, str]:
-    """Return each header by its lowercase name. A list has a header's lines, as in Lambda's `multiValueHeaders`."""
+    """Return each header by its lowercase name, and join its lines.
+
+    Several lines come as pairs with the same name, or as a list, as in Lambda's `multiValueHeaders`.
+    """
     pairs = headers.items() if hasattr(headers, "items") else headers
-    joined = {}
-    for given_name, value in pairs:
-        name = _text(given_name).lower()
-        lines = value if isinstance(value, list | tuple) else [value]
-        separator = " " if name in ("webhook-signature", "svix-signature") else ","
-        joined[name] = separator.join(map(_text, lines)).strip()
-    return joined
+    lines: dict[str, list[str]] = {}
+    for name, value in pairs:
+        values = value if isinstance(value, list | tuple) else [value]
+        lines.setdefault(_text(name).lower(), []).extend(map(_text, values))
+    return {name: _join(name, each) for name, each in lines.items()}
+
+
+def _join(name: str, lines: list[str]) -> str:
+    separator = " " if name in ("webhook-signature", "svix-signature") else ","
+    return separator.join(dict.fromkeys(lines)).strip()  # An ID or a timestamp that is given twice counts once.
 
 
 def _text(value: object) -> str:
@@ -94,7 +102,7 @@ def _text(value: object) -> str:
 
 def _parse(headers: dict[str, str]) -> Iterator[_Signed]:
     def values(header: str, label: str, separator: str = ",") -> list[str]:
-        parts = (part.strip() for part in headers.get(header, "").split(separator))
+        parts = (part.strip() for part in re.split(separator, headers.get(header, "")))
         return [part.removeprefix(label) for part in parts if part.startswith(label)]
 
     timestamp = headers.get("relay-timestamp", "")
@@ -103,8 +111,8 @@ def _parse(headers: dict[str, str]) -> Iterator[_Signed]:
     for profile, name in standard.items():
         timestamp = headers.get(f"{name}-timestamp", "")
         prefix = f"{headers.get(f'{name}-id', '')}.{timestamp}."
-        yield _Signed(profile, timestamp, prefix, values(f"{name}-signature", "v1,", " "))
-        asymmetric = values(f"{name}-signature", "v1a,", " ")[:_MAX_ED25519_SIGNATURES]
+        yield _Signed(profile, timestamp, prefix, values(f"{name}-signature", "v1,", _SPACE))
+        asymmetric = values(f"{name}-signature", "v1a,", _SPACE)[:_MAX_ED25519_SIGNATURES]
         yield _Signed("svix" if profile == "svix" else "ed25519", timestamp, prefix, asymmetric, is_ed25519=True)
     timestamp = next(iter(values("stripe-signature", "t=")), "")
     yield _Signed("stripe", timestamp, f"{timestamp}.", values("stripe-signature", "v1="))
