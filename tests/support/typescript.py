@@ -36,15 +36,15 @@ def new_application(tmp_path_factory):
     installed.mkdir()  # Vitest writes its cache here, so this is not a link to the shared directory.
     for package in (downloaded("typescript-application") / "node_modules").iterdir():
         (installed / package.name).symlink_to(package)
-    (installed / "relay-webhooks-client").symlink_to(_built_client(tmp_path_factory))
+    (installed / "relay-webhooks-client").symlink_to(build_client(ROOT, tmp_path_factory.mktemp("client")))
     (directory / "package.json").write_text('{"type": "module"}')
     return directory
 
 
-def _built_client(tmp_path_factory):
-    source = tmp_path_factory.mktemp("client")
+def build_client(root, source):
+    """Copy the client of the checkout `root` to the directory `source`, and build it there."""
     ignore = shutil.ignore_patterns("node_modules", "dist")
-    shutil.copytree(ROOT / "clients/typescript", source, ignore=ignore, dirs_exist_ok=True)
+    shutil.copytree(root / "clients/typescript", source, ignore=ignore, dirs_exist_ok=True)
     (source / "node_modules").symlink_to(modules())
     # test_typescript.py checks the types and the real package, whose build takes several times as long.
     run(source, node(), modules() / "typescript-7/bin/tsc", "--noCheck")

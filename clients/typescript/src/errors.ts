@@ -45,7 +45,7 @@ export class APIError extends RelayError {
 }
 
 /**
- * Relay did not store some events of a batch. It may have stored the others.
+ * Relay did not store some events of a batch. After an error during the write, it may have stored the others.
  *
  * `status` and `code` are those of the first error, preferring one that is worth a retry.
  */
@@ -55,7 +55,9 @@ export class BatchError extends APIError {
   /** `results` has each event's result, in the order of the batch. */
   constructor(readonly results: BatchResult[]) {
     const problems = results.flatMap((result, index) => ("error" in result ? [{ ...result.error, index }] : []));
-    const cause = problems.find((problem) => isRetryable(problem.status, problem.code)) ?? problems[0]!;
+    // An event gets `overloaded` if another one fails the batch.
+    const causes = problems.filter((problem) => problem.code !== "overloaded");
+    const cause = causes.find((problem) => isRetryable(problem.status, problem.code)) ?? causes[0] ?? problems[0]!;
     super(cause.status, cause, cause.retry_after_seconds);
     const summary = `Relay did not store ${problems.length} of ${results.length} events`;
     this.message = `${summary}. The one at index ${cause.index} got ${this.message}`;

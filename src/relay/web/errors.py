@@ -159,7 +159,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         409,
         "Idempotency key reused",
         "This `Idempotency-Key` was already used with a different event type, path, body or channels. "
-        "Nothing was stored.",
+        "The new event was not stored.",
         _R.IDEMPOTENCY,
     ),
     ErrorCode.OUTCOME_UNKNOWN: ErrorKind(
@@ -253,14 +253,14 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.UNSTORABLE: ErrorKind(
         422,
         "Unstorable",
-        "The event contains data that the database cannot store, or that filters cannot examine. Nothing was stored.",
+        "The event contains data that the database cannot store, or that filters cannot examine. It was not stored.",
         _R.MALFORMED,
     ),
     ErrorCode.RATE_LIMITED: ErrorKind(
         429,
         "Rate limited",
-        "The tenant exceeded its `events_per_second`, or a limit on a customer's changes or on exports. Nothing was "
-        "stored. Try again after `Retry-After`.",
+        "The tenant exceeded its `events_per_second`, or a limit on a customer's changes or on exports. The event or "
+        "change was not stored. Try again after `Retry-After`.",
         _R.RATE_LIMIT,
     ),
     ErrorCode.INTERNAL: ErrorKind(
@@ -280,10 +280,14 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         _F.DATABASE_UNAVAILABLE,
     ),
     ErrorCode.OVERLOADED: ErrorKind(
-        503, "Overloaded", "Too many requests are in progress. Nothing was stored. Try again.", _F.OVERLOADED
+        503,
+        "Overloaded",
+        "Too many requests are in progress, or another event of the batch failed. The event or change was not stored. "
+        "Try again.",
+        _F.OVERLOADED,
     ),
     ErrorCode.DRAINING: ErrorKind(
-        503, "Draining", "This gateway is shutting down. Nothing was stored. Try again.", _F.DRAINING
+        503, "Draining", "This gateway is shutting down. The event was not stored. Try again.", _F.DRAINING
     ),
     ErrorCode.SOURCE_NOT_READY: ErrorKind(
         503,

@@ -36,7 +36,9 @@ async def test_batch_items_name_their_tenants(harness, organization):
     organization.act_in("cyd")
     named = ["ada", organization.customers["bob"], organization.id, foreign, "zed", "\0", "\ud800", "", None, 7]
     event = {"type": "a", "event_id": "same", "payload": {}}
-    reply = await harness.send("POST", "/v1/events/batch", [*({**event, "tenant": each} for each in named), event])
+    reply = await harness.send(
+        "POST", "/v1/events/batch?atomic=false", [*({**event, "tenant": each} for each in named), event]
+    )
     codes = [each.get("error", {}).get("code") for each in reply.json()["data"]]
     assert codes == [None] * 3 + ["not_found"] * 5 + ["malformed"] * 2 + [None]
     assert sorted(await stored_for(harness)) == sorted([organization.id, *organization.customers.values()])

@@ -134,7 +134,7 @@ async def test_senders_cannot_forge_relay_types(harness, kind):
         for headers, body in requests
     ]
     batch = [{"type": forged, "payload": {}}, {"type": "relayed", "payload": {}}]
-    items = (await harness.send("POST", "/v1/events/batch", batch)).json()["data"]
+    items = (await harness.send("POST", "/v1/events/batch?atomic=false", batch)).json()["data"]
     assert statuses == [202 if kind == "standard" else 422] * 3
     assert [each.get("error", {}).get("code") for each in items] == [
         None if kind == "standard" else "reserved_type",

@@ -15,7 +15,7 @@ async def post(harness, path, body, *channels, content_type="application/json"):
 
 async def batch(harness, *channels, **fields):
     events = [{"type": "a", "payload": 1, "channels": each, **fields} for each in channels]
-    return (await harness.send("POST", "/v1/events/batch", events)).json()["data"]
+    return (await harness.send("POST", "/v1/events/batch?atomic=false", events)).json()["data"]
 
 
 async def receipt(harness, accepted):

@@ -55,7 +55,8 @@ async def test_batch_field_overrides_the_header(harness):
     times = {"default": None, "own": in_minutes(5), "past": in_minutes(-5), "bad": "2026-12-01T09:00:00"}
     items = [{"type": "t", "event_id": name, "payload": 1, "deliver_at": time} for name, time in times.items()]
     headers = [JSON, *harness.default_headers, ("relay-deliver-at", in_minutes(20))]
-    *_, bad = (await call(harness.app, "POST", BATCH, headers=headers, body=json.dumps(items).encode())).json()["data"]
+    reply = await call(harness.app, "POST", f"{BATCH}?atomic=false", headers=headers, body=json.dumps(items).encode())
+    *_, bad = reply.json()["data"]
     assert bad["error"]["code"] == "malformed"
     assert await waits(harness) == {"default": 20, "own": 5, "past": None}
     assert await harness.count("receipts where deliver_at is not null") == 2

@@ -129,7 +129,7 @@ async def test_a_used_idempotency_key_lets_no_other_type_through(harness, shippi
     assert await stored_types(harness) == [OWN]
 
 
-@pytest.mark.parametrize(("atomic", "stored"), [("false", [OWN, OWN]), ("prefix", [OWN]), ("true", [])])
+@pytest.mark.parametrize(("atomic", "stored"), [("false", [OWN, OWN]), ("prefix", [OWN]), ("true", []), (None, [])])
 @pytest.mark.parametrize("is_cache_outdated", [False, True])
 async def test_a_batch_keeps_its_atomicity(harness, shipping, atomic, stored, is_cache_outdated):
     if is_cache_outdated:
@@ -138,11 +138,9 @@ async def test_a_batch_keeps_its_atomicity(harness, shipping, atomic, stored, is
         await set_types_elsewhere(harness, [OWN])
     events = [{"type": each, "event_id": str(index), "payload": {}} for index, each in enumerate([OWN, OTHERS, OWN])]
     headers = [JSON, bearer(shipping["secret"])]
-    reply = await call(
-        harness.app, "POST", f"{EVENTS}/batch?atomic={atomic}", headers=headers, body=json.dumps(events).encode()
-    )
-    error = reply.json() if atomic == "true" else reply.json()["data"][1]["error"]
-    assert error["code"] == FORBIDDEN
+    path = f"{EVENTS}/batch?atomic={atomic}" if atomic else f"{EVENTS}/batch"
+    reply = await call(harness.app, "POST", path, headers=headers, body=json.dumps(events).encode())
+    assert (reply.status, reply.json()["data"][1]["error"]["code"]) == (202 if stored else 403, FORBIDDEN)
     assert await stored_types(harness) == stored
 
 

@@ -176,27 +176,43 @@ def test_a_producer_pins_its_schema(relay):
 async def test_batch_raises_with_every_result_unless_errors_are_returned(client, is_fake):
     if is_fake:
         client = FakeRelay() if isinstance(client, Relay) else AsyncFakeRelay()
-    events = [Event("a", 1), Event("not a type", 2)]
-    with pytest.raises(BatchError, match="1 of 2") as raised:
-        await done(client.send_batch(events))
+    key, invalid = uuid4().hex, Event("not a type", 2)
+    with pytest.raises(BatchError, match="2 of 2") as raised:
+        await done(client.send_batch([Event("a", 1, idempotency_key=key), invalid]))
     assert (raised.value.code, raised.value.retryable, raised.value.problem["index"]) == ("malformed", False, 1)
-    returned = await done(client.send_batch(events, return_errors=True))
-    for accepted, rejected in (raised.value.results, returned):
-        assert (accepted, type(rejected)) == (returned[0], InvalidRequestError)
+    assert [each.code for each in raised.value.results] == ["overloaded", "malformed"]
+    # Another payload with that key would be a conflict, if Relay had stored the event.
+    accepted, rejected = await done(
+        client.send_batch([Event("a", 2, idempotency_key=key), invalid], return_errors=True)
+    )
+    assert (accepted.event_id, type(rejected)) == (key, InvalidRequestError)
+    with pytest.raises(BatchError, match="2 of 3") as raised:
+        await done(client.send_batch([Event("a", 1), Event("a", 3, idempotency_key=key), Event("a", 4)]))
+    assert [getattr(each, "code", None) for each in raised.value.results] == [
+        None,
+        "idempotency_key_reused",
+        "overloaded",
+    ]
     with pytest.raises(InvalidRequestError) as raised:
         await done(client.request("POST", "/v1/events/batch", json=[{"type": "not a type", "payload": 2}]))
     assert len(raised.value.problem["data"]) == 1
 
 
-def test_partly_limited_batch_is_not_repeated(relay):
+def test_partly_limited_batch_without_ids_is_not_repeated(relay, organization):
     uid = uuid4().hex
     relay.customers.put(uid, limits={"events_per_second": 0.05})
     with pytest.raises(RateLimitError) as limited:
         relay.request("POST", "/v1/events/batch", json=[{"type": "a", "payload": 1}] * 2, tenant=uid)
     assert ["error" in each for each in limited.value.problem["data"]] == [False, True]
-    with pytest.raises(BatchError) as raised:
-        relay.send_batch([Event("not a type", 0), Event("a", 1, tenant=uid)])
-    assert (raised.value.status, raised.value.retryable, raised.value.retry_after > 0) == (429, True, True)
+    over_limit = Event("a", 1, tenant=uid)
+    with Relay(*organization, max_retries=0) as impatient:
+        with pytest.raises(BatchError) as raised:
+            impatient.send_batch([Event("a", 0), over_limit])
+        assert (raised.value.status, raised.value.retryable, raised.value.retry_after > 0) == (429, True, True)
+        with pytest.raises(RateLimitError):
+            impatient.send_batch([over_limit])
+        results = impatient.send_batch([Event("not a type", 0), over_limit], return_errors=True)
+        assert [each.code for each in results] == ["malformed", "rate_limited"]
 
 
 def test_the_guides_example(relay, receiver):

@@ -119,11 +119,6 @@ def test_released_client_works_with_this_server(running, tmp_path):
     install(tmp_path / CLIENT, tmp_path)
     # The installation is shared, so this run needs its own event type and idempotency key.
     program = (PROGRAMS / "consumer.mts").read_text().replace('"ts', '"released')
-    # As the upgrade steps say, the released client raises the error of a batch's rejected event.
-    program = program.replace(", { returnErrors: true });", ").catch((error) => error);")
-    batch_check = re.compile(r"^assert\.deepEqual\(results.*", re.MULTILINE)
-    program, replaced = batch_check.subn("assert.ok(results instanceof APIError && results.status < 500);", program)
-    assert replaced == 1
     (tmp_path / "consumer.mts").write_text(program)
     compile_for_node(tmp_path, "consumer.mts")
     write_signed_requests(tmp_path)

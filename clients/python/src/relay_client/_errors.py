@@ -79,7 +79,7 @@ class ServerError(APIError):
 
 
 class BatchError(APIError):
-    """Relay did not store some events of a batch. It may have stored the others.
+    """Relay did not store some events of a batch. After an error during the write, it may have stored the others.
 
     `status` and `code` are those of the first error, preferring one that is worth a retry.
     """

@@ -29,6 +29,8 @@ async def test_an_event_that_filters_cannot_examine_is_rejected_alone(database_p
         monkeypatch.setattr("relay.store.journal.filtering.max_json_values", lambda: 1_000)
         assert b'"unstorable"' in (await harness.post_batch(batch)).body
         assert (await harness.count("journal"), await harness.count("deliveries")) == (3, 2)
+        reply = await harness.request(body=b"[%b]" % b",".join(batch), path="/v1/events/batch")
+        assert (reply.code, await harness.count("journal")) == ("unstorable", 3)
 
 
 async def test_a_stored_event_that_filters_cannot_examine_is_not_skipped(monkeypatch):

@@ -58,13 +58,31 @@ async def post_payloads(harness, payloads, *, is_cloudevents=False, atomic="true
 
 
 @pytest.mark.usefixtures("any_append_size")
-@pytest.mark.parametrize("is_cloudevents", [False, True])
-async def test_first_batch_after_a_new_schema_stores_nothing_if_one_event_is_invalid(harness, is_cloudevents):
+@pytest.mark.parametrize(("is_cloudevents", "atomic"), [(False, None), (False, "true"), (True, "true")])
+async def test_first_batch_after_a_new_schema_stores_nothing_if_one_event_is_invalid(harness, is_cloudevents, atomic):
     await post(harness, "0")
     not_two = {"not": {"const": 2}}
     await harness.put_schema("a/v1", not_two | {"properties": {"data": not_two}})
-    reply = await post_payloads(harness, [("1", 1), ("2", 2), ("3", 3)], is_cloudevents=is_cloudevents)
+    reply = await post_payloads(harness, [("1", 1), ("2", 2), ("3", 3)], is_cloudevents=is_cloudevents, atomic=atomic)
     assert (reply.status, reply.json()["index"], await stored(harness)) == (422, 1, ["0"])
+    assert codes(reply) == ["overloaded", "schema_violation", "overloaded"]
+
+
+@pytest.mark.parametrize("atomic", [None, "true"])
+async def test_invalid_batch_stores_nothing_and_has_every_result(harness, atomic):
+    await harness.put_schema("a/v1", {"not": {"const": 2}})
+    reply = await post_payloads(harness, [("1", 1), ("2", 2), ("", 3), ("4", 4)], atomic=atomic)
+    assert (reply.status, reply.json()["index"], await harness.stored_nothing()) == (422, 1, True)
+    assert codes(reply) == ["overloaded", "schema_violation", "malformed", "overloaded"]
+
+
+@pytest.mark.parametrize(("atomic", "last", "count"), [(None, None, 2), ("true", "overloaded", 1)])
+async def test_error_during_the_write_says_how_many_events_were_stored(harness, atomic, last, count):
+    await post(harness, "0")
+    reply = await post_payloads(harness, [("1", 1), ("0", 2), ("3", 3)], atomic=atomic)
+    assert (reply.status, codes(reply)) == (409, [None, "idempotency_key_reused", last])
+    assert f"stored {count} of" in reply.json()["detail"]
+    assert await harness.count("journal") == 1 + count
 
 
 @pytest.mark.usefixtures("any_append_size")
@@ -107,8 +125,9 @@ def codes(reply):
     return [result["error"]["code"] if "error" in result else None for result in reply.json()["data"]]
 
 
-@pytest.mark.parametrize("is_cloudevents", [False, True])
-@pytest.mark.parametrize(("atomic", "status"), [(None, 422), ("false", 202)])
+@pytest.mark.parametrize(
+    ("is_cloudevents", "atomic", "status"), [(True, None, 422), (True, "false", 202), (False, "false", 202)]
+)
 async def test_partly_stored_batch_gets_202_only_on_request(harness, is_cloudevents, atomic, status):
     not_two = {"not": {"const": 2}}
     await harness.put_schema("a/v1", not_two | {"properties": {"data": not_two}})
@@ -121,12 +140,12 @@ async def test_partly_stored_batch_gets_202_only_on_request(harness, is_cloudeve
 
 async def test_error_that_is_worth_a_retry_decides_the_status(harness):
     await harness.sql("update tenants set events_per_second = 0.001")
-    events = [("", 0), ("1", 1), ("2", 2)]
+    events = [("1", 1), ("1", 0), ("2", 2)]
     reply = await post_payloads(harness, events, atomic=None)
     assert (reply.status, reply.code, reply.json()["index"]) == (429, "rate_limited", 2)
-    assert ("retry-after" in reply.headers, codes(reply)) == (True, ["malformed", None, "rate_limited"])
+    assert ("retry-after" in reply.headers, codes(reply)) == (True, [None, "idempotency_key_reused", "rate_limited"])
     await harness.sql("update tenants set events_per_second = null")
-    assert ((await post_payloads(harness, events, atomic=None)).status, await stored(harness)) == (400, ["1", "2"])
+    assert ((await post_payloads(harness, events, atomic=None)).status, await stored(harness)) == (409, ["1", "2"])
 
 
 async def test_error_has_every_result_of_the_largest_batch(harness):

@@ -1,11 +1,12 @@
 // Each value reaches Relay's journal with its content, or the call fails.
 import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext as foreign } from "node:vm";
 
-import { Relay } from "relay-webhooks-client";
+import { Relay, verify } from "relay-webhooks-client";
 
 const { RELAY_URL: url, RELAY_TENANT: tenant } = process.env;
 const connect = (options) => new Relay(url, undefined, { tenant, ...options });
@@ -92,17 +93,39 @@ test("null options are absent, except a batch event's tenant", async () => {
 
 test("a batch throws with every result, unless errors are returned", async () => {
   const events = ["a", "not a type"].map((type) => ({ type, payload: 1, idempotencyKey: crypto.randomUUID() }));
-  const results = await relay.sendBatch(events, { returnErrors: true });
+  const error = await relay.sendBatch(events).catch((error) => error);
+  assert.deepEqual([error.name, error.status, error.retryable, error.problem.index], ["BatchError", 400, false, 1]);
+  assert.deepEqual(error.results.map((each) => each.error.code), ["overloaded", "malformed"]);
+  // Another payload with the first key would be a conflict, if Relay had stored that event.
+  const results = await relay.sendBatch(events.map((event) => ({ ...event, payload: 2 })), { returnErrors: true });
   assert.deepEqual(results.map((each) => "error" in each), [false, true]);
-  await assert.rejects(relay.sendBatch(events), { name: "BatchError", status: 400, retryable: false, results });
 });
 
-test("a partly limited batch is not repeated", async () => {
+test("a partly limited batch without IDs is not repeated", async () => {
   const { id: tenant } = await relay.customers.put(crypto.randomUUID(), { limits: { events_per_second: 0.05 } });
   const event = { type: "a", payload: 1 };
   const { problem } = await relay.request("POST", "/v1/events/batch", { body: [event, event], tenant }).catch((error) => error);
   assert.deepEqual(problem.data?.map((each) => "error" in each), [false, true], problem.detail);
-  await assert.rejects(relay.sendBatch([{ type: "a" }, event], { tenant }), { name: "BatchError", status: 429, retryable: true });
+  const impatient = connect({ maxRetries: 0 });
+  await assert.rejects(impatient.sendBatch([event, { ...event, tenant }]), { name: "BatchError", status: 429, retryable: true });
+  await assert.rejects(impatient.sendBatch([event], { tenant }), { name: "APIError", status: 429, retryable: true });
+  const results = await impatient.sendBatch([{ type: "a" }, event], { tenant, returnErrors: true });
+  assert.deepEqual(results.map((each) => each.error.code), ["malformed", "rate_limited"]);
+});
+
+test("a signature header can come as several lines", () => {
+  const key = Buffer.alloc(24, 7);
+  const timestamp = String(Math.floor(Date.now() / 1000));
+  const valid = `v1,${createHmac("sha256", key).update(`id.${timestamp}.{}`).digest("base64")}`;
+  const common = [["webhook-id", "id"], ["webhook-timestamp", timestamp]];
+  for (const lines of [[valid, "v1,b3RoZXI="], ["v1,b3RoZXI=", valid]]) {
+    const pairs = [...common, ...lines.map((line) => ["Webhook-Signature", line])];
+    const withValue = (value) => ({ ...Object.fromEntries(common), "webhook-signature": value });
+    for (const headers of [pairs, [...pairs, ...common], new Headers(pairs), withValue(lines), withValue(lines.join())]) {
+      verify("{}", headers, `whsec_${key.toString("base64")}`);
+      assert.throws(() => verify("[]", headers, `whsec_${key.toString("base64")}`), { name: "InvalidSignature" });
+    }
+  }
 });
 
 test("a delivery time reaches Relay, and needs a time zone", async () => {

@@ -58,21 +58,24 @@ class Gateway:
         return (result["error"]["status"], result["error"]) if "error" in result else (202, result)
 
     def _accept_batch(self, events: list[RecordedEvent], atomic: str | None) -> dict[str, Any]:
+        needs_all_valid = atomic in (None, "true")
+        aborted = _error(503, "overloaded", "Another event of the batch failed.")
+        rejections = [_check(event) for event in events]
         results: list[dict[str, Any]] = []
-        for event in events:
-            has_ended = atomic == "prefix" and results and "error" in results[-1]
-            results.append(_error(503, "overloaded", "An earlier event failed.") if has_ended else self._accept(event))
-        failed = [index for index, result in enumerate(results) if "error" in result]
-        if failed and atomic is None:
+        if needs_all_valid and any(rejections):
+            results = [rejection or aborted for rejection in rejections]
+        else:
+            for event in events:
+                has_ended = atomic in ("prefix", "true") and results and "error" in results[-1]
+                results.append(aborted if has_ended else self._accept(event))
+        failed = [index for index, result in enumerate(results) if "error" in result and result is not aborted]
+        if failed and needs_all_valid:
             return {"error": {**results[failed[0]]["error"], "index": failed[0], "data": results}}
         return {"data": results}
 
     def _accept(self, event: RecordedEvent) -> dict[str, Any]:
-        fields = {name: value for name, value in asdict(event).items() if name != "content_type"}
-        try:
-            check_event(Event(**fields), event.payload)
-        except (TypeError, ValueError) as error:
-            return _error(400, "malformed", str(error))
+        if rejection := _check(event):
+            return rejection
         accepted = {
             "receipt_id": f"rcp_{uuid4().hex}",
             "event_id": event.idempotency_key,
@@ -86,6 +89,16 @@ class Gateway:
         elif _conflicts(first, event):
             return _error(409, "idempotency_key_reused", "This idempotency key was used for a different event.")
         return response
+
+
+def _check(event: RecordedEvent) -> dict[str, Any] | None:
+    """Return the error for an invalid event, or None."""
+    fields = {name: value for name, value in asdict(event).items() if name != "content_type"}
+    try:
+        check_event(Event(**fields), event.payload)
+    except (TypeError, ValueError) as error:
+        return _error(400, "malformed", str(error))
+    return None
 
 
 def _conflicts(first: RecordedEvent, repeat: RecordedEvent) -> bool:

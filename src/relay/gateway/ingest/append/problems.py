@@ -12,7 +12,7 @@ def append_outage(error: StoreUnavailable) -> Problem:
 OVERLOADED = Problem(
     ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
 )
-ABORTED = Problem(ErrorCode.OVERLOADED, "Another event of this atomic batch was not stored. Send the batch again.")
+ABORTED = Problem(ErrorCode.OVERLOADED, "Not stored, because another event of the batch failed. Send this event again.")
 UNAVAILABLE = append_outage(StoreUnavailable())
 STALE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,

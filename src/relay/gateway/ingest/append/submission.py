@@ -14,6 +14,7 @@ from msgspec import Struct, field
 
 from relay.domain.events.envelope import Envelope
 from relay.domain.schemas.name import SchemaName
+from relay.gateway.ingest.append.problems import ABORTED
 from relay.gateway.ingest.route_cache import EventRoute
 from relay.web.auth.caller import Caller
 from relay.web.errors import ErrorCode, Problem
@@ -68,7 +69,6 @@ class AtomicBatch(Struct, eq=False):
     """The shared state of a batch of which only a prefix may be stored. Its events from `end` on are dropped."""
 
     end: int
-    atomicity: Atomicity = Atomicity.WHOLE
     is_started: bool = False  # Whether an append has stored a part of it.
 
 
@@ -95,6 +95,7 @@ class Submission(Struct, eq=False):
     max_group_size: int | None = None
     # An opaque marker shared by the events of one batch request.
     batch: object | None = None
+    needs_all_valid: bool = False  # Whether an invalid event of its batch also fails this one.
     atomic: AtomicBatch | None = None
     index: int = 0  # The event's position in its atomic batch.
     # If set, the event is delivered only to this endpoint.
@@ -123,12 +124,6 @@ class Submission(Struct, eq=False):
         if self.atomic is not None:
             self.atomic.end = min(self.atomic.end, self.index + 1)
 
-    def reject_as_invalid(self, problem: Problem) -> None:
-        """Fail this event, and every unstored event of its batch if that must be valid as a whole."""
-        if self.atomic is not None and self.atomic.atomicity is Atomicity.WHOLE:
-            self.atomic.end = 0
-        self.resolve(problem)
-
     def resolve(self, outcome: SubmissionOutcome) -> None:
         if self.atomic is not None and isinstance(outcome, Problem):
             self.abort_rest()
@@ -139,6 +134,14 @@ class Submission(Struct, eq=False):
 def resolve_all(submissions: Sequence[Submission], outcome: SubmissionOutcome) -> None:
     for submission in submissions:
         submission.resolve(outcome)
+
+
+def drop_invalid(submissions: Sequence[Submission], invalid: set[Submission]) -> list[Submission]:
+    """Return the submissions that can still be stored. Fail the rest of each batch whose events must all be valid."""
+    failed_batches = {submission.batch for submission in invalid if submission.needs_all_valid}
+    valid = [submission for submission in submissions if submission not in invalid]
+    resolve_all([submission for submission in valid if submission.batch in failed_batches], ABORTED)
+    return [submission for submission in valid if submission.batch not in failed_batches]
 
 
 class SubmissionQueue:
