@@ -292,7 +292,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.SOURCE_NOT_READY: ErrorKind(
         503,
         "Source not ready",
-        "The vendor source cannot verify requests, usually because it has no secret yet.",
+        "A vendor source has no secret yet, or the gateway cannot use a source's secret or options.",
         _R.CREDENTIAL,
     ),
 }
