@@ -1,5 +1,6 @@
 """Repeated imports from a source that changes. An import must never leave Relay sending to the wrong place."""
 
+import asyncio
 import base64
 import json
 import random
@@ -101,6 +102,47 @@ def test_items_of_other_sources_and_of_relay_are_left_alone(source, organization
     report = sync(source, organization)
     assert (paths(report["problems"]), paths(report["warnings"])) == ({rival}, {bob})
     assert (active_urls(organization), active_urls(organization, "/app/bob")) == ([f"{URL}/native"], [URL])
+
+
+@pytest.mark.parametrize("kind", ["event_types", "applications", "endpoints"])
+def test_item_deleted_in_relay_returns_only_with_overwrite(source, organization, kind):
+    event_type = source.add("/event-type", "a", name="a", description="A")
+    endpoint = source.add_endpoint(ada := source.add_application(), filterTypes=["a"])
+    path = {"event_types": event_type, "applications": ada, "endpoints": endpoint}[kind]
+    skipped = {path, endpoint} if path == ada else {path}
+    sync(source, organization)
+    for _ in range(2):  # The second time, a deleted copy and a live one have the same ID.
+        organization.api.delete(path, params={"expunge": True} if path == event_type else {}).raise_for_status()
+        report = sync(source, organization)
+        assert {each["id"] for each in report["problems"]} == {source.items[each]["id"] for each in skipped}
+        assert (report[kind]["skipped"], organization.api.get(path).status_code) == (1, 404)
+
+        assert sync(source, organization, overwrite=True)[kind]["created"] == 1
+        assert sync(source, organization)["problems"] == []
+        assert active_urls(organization) == [URL]
+
+
+def test_purged_application_stays_deleted(source, organization):
+    source.add_endpoint(ada := source.add_application())
+    sync(source, organization)
+    organization.api.delete(ada).raise_for_status()
+    purge = "select purge_customer(id, 100) from tenants where parent = $1"
+    eventually(lambda: asyncio.run(organization.server.installation.fetch(purge, organization.id))[0][0])
+    assert sync(source, organization)["applications"]["skipped"] == 1
+    assert organization.api.get(ada).status_code == 404
+
+
+@pytest.mark.parametrize(
+    ("part", "removal"), [("headers", {"headers": {"X-Shop": None}}), ("transformation", {"code": None})]
+)
+def test_part_of_an_endpoint_deleted_in_relay_stays_deleted(source, organization, part, removal):
+    script = {"enabled": True, "code": "function handler(webhook) { return webhook; }"}
+    path = source.add_endpoint(source.add_application(), headers={"X-Shop": "1"}, transformation=script)
+    sync(source, organization)
+    organization.api.patch(f"{path}/{part}", json=removal).raise_for_status()
+    removed = organization.api.get(f"{path}/{part}").json() | {"updatedAt": None}
+    assert paths(sync(source, organization)["problems"]) == {path}
+    assert organization.api.get(f"{path}/{part}").json() | {"updatedAt": None} == removed
 
 
 def jwt(**claims):
@@ -666,7 +708,7 @@ def test_import_does_not_send_messages_that_a_deleted_twin_delivered(source, org
         assert active_urls(organization) == []
 
     api.delete(path).raise_for_status()
-    assert sync(source, organization)["problems"] == []
+    assert sync(source, organization, overwrite=True)["problems"] == []
     assert len(post_event(organization)) == 1
     first, second = receiver.wait_for(2, DEADLINE)
     assert first.header("svix-id") != second.header("svix-id")

@@ -43,7 +43,7 @@ def command() -> None:
 @command.command("svix", epilog=example(f"{_EXAMPLE} --dry-run", _EXAMPLE))
 @click.option("--url", required=True, metavar="URL", help="The address of the Svix server.")
 @click.option("--dry-run", is_flag=True, help="Show what would be copied, without changing anything.")
-@click.option("--overwrite", is_flag=True, help="Also replace items that were changed in Relay.")
+@click.option("--overwrite", is_flag=True, help="Also replace items that were changed or deleted in Relay.")
 @click.option("--only-source", is_flag=True, help="Assume that every imported application came from this source.")
 @click.option("--strict", is_flag=True, help="Exit with 1 if any item was skipped or is left paused.")
 @json_option

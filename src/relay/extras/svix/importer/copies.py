@@ -5,7 +5,7 @@ Relay validate an item before they write it. Only `Copies._send` knows the diffe
 
 An original is an item in Svix, and its copy is the item in Relay with the same key (id or name). Relay keeps a record
 for each imported copy, with facts such as when an import last wrote it. A later change is a user's edit. An edited copy
-is protected: the import replaces it only with `--overwrite`.
+is protected: the import replaces it only with `--overwrite`. The same holds for a copy that a user deleted.
 
 The import reads records and changes copies through API paths that start with `/import`. If a request sets the query
 parameter `own`, Relay counts it as the import's write, not as an edit.
@@ -44,6 +44,7 @@ class Copies:
     created: set[str] = field(default_factory=set)  # The copies that this run has created.
     # The copies that a user changed only in fields that the import leaves alone. They need no protection.
     unedited: set[str] = field(default_factory=set)
+    _deleted: Collection[str] = ()  # The items that a user deleted in Relay.
     _leftovers: Collection[str] = ()  # The copies whose originals were deleted.
     _taken_uids: set[str] = field(default_factory=set)  # Needed by an original, but held by an unrelated item.
 
@@ -52,6 +53,7 @@ class Copies:
         self.items = self.target.by_key(key, self.path, **query)
         records = self.target.by_key("id", f"/import{self.path}")
         self.records = {copy_key: record for copy_key, record in records.items() if copy_key in self.items}
+        self._deleted = {copy_key for copy_key, record in records.items() if record.get("deleted")}
 
     def path_of(self, key: str) -> str:
         return f"{self.path}/{quote(key, safe='')}"
@@ -101,6 +103,10 @@ class Copies:
             raise Rejected(
                 f"Relay's copy was edited and differs in: {', '.join(changed)}. Use --overwrite to replace it."
             )
+
+    def require_not_deleted(self, key: str) -> None:
+        if key in self._deleted and not self.options.overwrite:
+            raise Rejected("It was deleted in Relay. Delete it in Svix too, or use --overwrite to create it again.")
 
     def create(self, key: str, wanted: Json) -> None:
         count = len(self.items) + len(self.created) - len(self._leftovers)
