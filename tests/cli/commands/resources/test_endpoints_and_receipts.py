@@ -4,6 +4,7 @@ import json
 import re
 import shlex
 from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -126,6 +127,25 @@ def test_watching_dead_letter_stops_and_suggests_redrive(relay: Service, shell: 
     assert done.returncode == 1
     assert f"relay events resend {accepted['receipt_id']}" in only_line(done.stderr)
     assert json.loads(done.stdout)["state"] == "open"
+
+
+def test_watching_discarded_event_exits_1(relay: Service, shell: Shell) -> None:
+    shell.run_json("endpoints", "create", receiver_url(relay, "/status/400"), "--name", "drop", "--type", "is.dropped")
+    receipt = shell.run_json("send", "is.dropped")["receipt_id"]
+    shell.run("events", "show", receipt, "--watch")
+    shell.run_json("dlq", "discard", "--endpoint", "drop", "--yes")
+    done = shell.run("events", "show", receipt, "--watch")
+    assert (done.returncode, json.loads(done.stdout)["outcome"]) == (1, "closed_incomplete")
+    assert "discarded" in only_line(done.stderr)
+
+
+def test_watching_canceled_event_exits_1(shell: Shell) -> None:
+    tomorrow = (datetime.now(UTC) + timedelta(days=1)).isoformat()
+    receipt = shell.run_json("send", "is.canceled", "--deliver-at", tomorrow)["receipt_id"]
+    shell.run_json("events", "cancel", receipt, "--yes")
+    done = shell.run("events", "show", receipt, "--watch")
+    assert (done.returncode, json.loads(done.stdout)["state"]) == (1, "closed")
+    assert "canceled" in only_line(done.stderr)
 
 
 def test_watch_times_out(relay: Service, shell: Shell) -> None:
