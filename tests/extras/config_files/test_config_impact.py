@@ -1,6 +1,5 @@
 """Tests for the preview of an apply."""
 
-import json
 from urllib.parse import urlsplit
 
 import pytest
@@ -97,8 +96,8 @@ async def test_source_changes_reach_unlisted_endpoints(harness):
     await authenticate(harness)
     source = {"provider": "token", "type_prefix": "shop", "type_from": "body:kind"}
     paid = {"url": URL, "event_types": ["shop.paid"]}
-    created = await apply(harness, {"sources": {"shop": source}, "endpoints": {"handler": paid | {"source": "shop"}}})
-    ingest_url = json.loads(created["changes"][-1]["fields"][-1]["new"])
+    await apply(harness, {"sources": {"shop": source}, "endpoints": {"handler": paid | {"source": "shop"}}})
+    ingest_url = (await harness.get("/v1/sources")).json()["data"][0]["ingest_url"]
     assert (await harness.send("POST", urlsplit(ingest_url).path, {"kind": "paid"})).status < 300
     renamed = {"sources": {"shop": {"type_prefix": "store"}}}
     assert await effects(harness, renamed) == {}

@@ -33,7 +33,7 @@ CHANGES = {
     "event_types": {"new": {}},
     "schemas": {"new/v1": {}},
     "endpoints": {"old": {"url": f"{URL}/2", "secret": SECRET}, "new": {"url": URL}},
-    "sources": {"vendor": {"secret": "two", "type_prefix": "hub"}, "new": {"provider": "token"}},
+    "sources": {"vendor": {"secret": "two", "type_prefix": "hub"}, "new": {"provider": "stripe"}},
 }
 """With `prune`, each section makes every kind of change that it has."""
 

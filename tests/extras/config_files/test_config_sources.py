@@ -35,7 +35,9 @@ async def test_sources_are_created_and_exported_without_drift(harness):
     sources, exported = await listed(harness), await export(harness)
     for change in changes:
         urls = [each["new"].strip('"') for each in change["fields"] if each["field"] == "ingest_url"]
-        assert (urls or [None]) == [sources[change["path"][1]]["ingest_url"]]
+        source = sources[change["path"][1]]
+        assert (urls or [None]) == ["***" if source["provider"] == "token" else source["ingest_url"]]
+    assert sources["token"]["ingest_url"].rpartition("/")[2] not in str(changes)
     assert "hunter" not in str(exported)
     assert "/in/" not in str(exported)
     fields = {name for each in exported["sources"].values() for name in each}
