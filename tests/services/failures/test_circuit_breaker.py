@@ -255,6 +255,17 @@ async def test_event_that_arrived_during_a_bad_events_probe_is_the_only_next_pro
     assert not await own.claim()
 
 
+async def test_failed_early_probe_uses_no_attempt_and_no_turn(harness, own):
+    await own.start(1)
+    await harness.post_event("bad")
+    await own.wait(5)
+    assert await own.send() == ["bad"]
+    for _ in range(4):
+        await own.wait(300)
+        assert await own.send() == ["bad"]
+    assert [each.generation_attempt for each in own.claimed[-5:]] == [1, 1, 2, 3, 6]
+
+
 async def test_released_early_probe_is_repeated(harness, own):
     await own.start(1)
     await harness.post_event("good")

@@ -212,8 +212,7 @@ SCENARIOS = [
     (gone, ("vendor",), {}, "active", {"pending": 1}),
     (hour_of_503, LONG_RETRIES, {}, "active", {"delivered": 3}),
     (hour_of_503, LONG_RETRIES, BLOCK, "active", {"delivered": 3}),
-    # The outage lasts twice as long as the retry window, and the first event uses its last attempt just before the end.
-    (hour_of_503, ("standard",), {}, "active", {"exhausted": 1, "delivered": 2}),
+    (hour_of_503, ("standard",), {}, "active", {"delivered": 3}),
     (hour_of_503, ("standard",), BLOCK, "active", {"exhausted": 1, "pending": 2}),
     (hour_unreachable, LONG_RETRIES, {}, "active", {"delivered": 3}),
     (week_of_503, ("customer",), {}, "disabled", {"exhausted": 3, "endpoint_disabled": 4}),

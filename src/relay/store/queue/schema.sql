@@ -116,7 +116,7 @@ create table deliveries (
     -- series. At two, the delivery gets an attempt instead of being replaced, so that a busy series is sent too.
     turns_lost smallint,
     bulk_generation integer,  -- The last generation that a bulk resend, replay or recovery started.
-    free_attempts integer,  -- This generation's attempts that did not count: throttled retries, and users' probes.
+    free_attempts integer,  -- This generation's attempts that did not count: throttled retries, and free probes.
     acks jsonb,  -- The kind and the actor of each generation's ack, except a response. Read it with `ack_of`.
     check (status <> 'in_flight' or lease_token is not null or received_at is not null),
     check (status = 'in_flight' or lease_token is null),
