@@ -23,8 +23,13 @@ def test_deliveries_within_the_rate_do_not_wait():
     assert waits(SendPacer(), [0, 0.5, 1, 1.5]) == [0] * 4
 
 
+def test_delivery_that_was_released_unsent_does_not_wait_for_a_second_token():
+    hour = 3600
+    assert waits(SendPacer(), [0, 1, 2 * hour], rate=1 / hour) == [0, 0, 0]
+
+
 def test_wait_that_is_too_long_takes_no_token():
-    assert waits(SendPacer(), [0, 0, 0, 0, 0.5], max_wait=0.5) == [0, 0.5, None, None, 0.5]
+    assert waits(SendPacer(), [0, 0, 0, 0, 0.5], max_wait=0.5) == [0, 0.5, 0, 0, 0.5]
 
 
 def test_raised_rate_applies_at_once():

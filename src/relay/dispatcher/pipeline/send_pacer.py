@@ -23,8 +23,12 @@ class SendPacer:
     def __init__(self) -> None:
         self._buckets: OrderedDict[UUID, _Bucket] = OrderedDict()
 
-    def reserve(self, endpoint: UUID, options: DeliveryOptions, now: float, *, max_wait: float) -> float | None:
-        """Take a token, and return the seconds until it may be used. Take none and return None if that is too long."""
+    def reserve(self, endpoint: UUID, options: DeliveryOptions, now: float, *, max_wait: float) -> float:
+        """Take a token, and return the seconds until it may be used.
+
+        An earlier script's delay fitted in its lease, so it cannot explain a wait beyond `max_wait`. This bucket is
+        then out of date, for example because an unsent delivery's claim got a refund. Take no token, and return zero.
+        """
         self._forget_full(now)
         rate, tokens = options.rate_per_second, float(options.burst)
         if bucket := self._buckets.get(endpoint):
@@ -32,7 +36,7 @@ class SendPacer:
         tokens -= 1
         wait = max(0.0, -tokens / rate)
         if wait > max_wait:
-            return None
+            return 0.0
         self._buckets[endpoint] = _Bucket(tokens, now, full_at=now + (options.burst - tokens) / rate)
         self._buckets.move_to_end(endpoint)
         return wait

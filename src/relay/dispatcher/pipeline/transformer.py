@@ -195,9 +195,6 @@ class Transformer:
     async def _send_within_rate_limit(self, delivery: InFlightDelivery) -> None:
         endpoint, now = delivery.endpoint, self._runtime.monotonic()
         wait = self._pacer.reserve(endpoint.endpoint_id, endpoint.options, now, max_wait=self._spare_seconds(delivery))
-        if wait is None:
-            self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
-            return
         if wait:
             await self._runtime.sleep(wait)
         self._executor.send([delivery])
