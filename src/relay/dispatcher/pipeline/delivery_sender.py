@@ -24,12 +24,15 @@ from relay.net import HttpSender
 from relay.net.dialer import Dialer
 from relay.transports.connector import SendFailed
 from relay.transports.interface import Outgoing
+from relay.transports.message import Message
 
 GRACE_SECONDS = 0.5
 """How long a connector has after a deadline to report its own, more specific result, such as an HTTP timeout."""
 
 STALL_SECONDS = 1.0
 """If a timer runs this late, the process has stalled, and the endpoint is not blamed for the timeout."""
+
+_ABOUT_MESSAGE = (ErrorClass.MESSAGE_REJECTED, ErrorClass.MESSAGE_UNSUPPORTED)
 
 _suspects_pool = ContextVar("suspects_pool", default=False)  # Set by an attempt's task, for its connector's requests.
 
@@ -131,9 +134,11 @@ class DeliverySender:
         if isinstance(outgoing, OutboundRequest):
             outgoing.asked_at = _asked_at(delivery.claimed)
         try:
-            result = await entry.connector.send(outgoing, deadline=deadline)
-        except SendFailed as failure:
-            result = failure.result
+            result = await _send(entry, outgoing, deadline)
+            is_rejected = result.error_class in _ABOUT_MESSAGE
+            if is_rejected and isinstance(outgoing, Message) and outgoing.cloudevent_attributes:
+                # These attributes are optional, and only the service knows its size limit. It stored nothing.
+                result = await _send(entry, outgoing.without_cloudevent(), deadline)
         except Exception as error:  # noqa: BLE001 - the delivery needs a result after any error
             self._emit(DeliveryCrashed(delivery.endpoint.ref, delivery.claimed.id, error))
             self._pool.discard(entry)
@@ -206,6 +211,13 @@ def _with_total_time(result: SendResult, total_ms: float) -> SendResult:
     phases = result.phases
     connect_ms = None if phases.connect_ms is None else phases.connect_ms + max(0.0, total_ms - phases.total_ms)
     return result._replace(phases=phases._replace(connect_ms=connect_ms, total_ms=total_ms))
+
+
+async def _send(entry: PoolEntry, outgoing: Outgoing, deadline: float) -> SendResult:
+    try:
+        return await entry.connector.send(outgoing, deadline=deadline)
+    except SendFailed as failure:
+        return failure.result
 
 
 def _asked_at(claimed: ClaimedDelivery) -> float:
