@@ -2,10 +2,11 @@
 
 import pytest
 
+from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import NO_CONTENT_TYPE_MARK
-from relay.domain.events.cloudevents import MAX_HEADER_BYTES
+from relay.domain.vendors.capture import MAX_BYTES, MAX_HEADERS
 from relay.domain.vendors.options import InvalidOption, parse_options
-from relay.domain.vendors.receive import read_event
+from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.request import VendorRequest
 
 URL = "https://relay.example.com/in/the-url-token"
@@ -33,7 +34,22 @@ def test_bytes_beyond_ascii_are_percent_encoded():
 
 
 def test_invalid_names_and_the_longest_of_too_many_bytes_are_dropped():
-    assert stored(BINARY | {"ce-a_b": "1", "ce-long": "a" * MAX_HEADER_BYTES}) == ATTRIBUTES
+    assert stored(BINARY | {"ce-a_b": "1", "ce-long": "a" * MAX_BYTES}) == ATTRIBUTES
+
+
+def test_required_attributes_outlast_too_many_others():
+    kept = stored(BINARY | {f"ce-{number}": "1" for number in range(200)})
+    assert len(kept) == MAX_HEADERS
+    assert {"ce-id", "ce-source", "ce-specversion", "ce-type"} <= kept.keys()
+
+
+@pytest.mark.parametrize("secret", ["s3cr3t", "the-long-secret"])
+def test_a_credential_in_a_value_is_withheld(secret):
+    kept = ATTRIBUTES | {"ce-subject": "Basic plan"}
+    headers = BINARY | kept | {"x-key": secret, "ce-copy": secret, "ce-authorization": "Bearer abc"}
+    request = VendorRequest("POST", URL, [(name.encode(), value.encode()) for name, value in headers.items()], b"{}")
+    options = parse_options("api_key", {"secret_header": "x-key"})
+    assert dict(receive(options, [Secret(secret)], None, request, 0).forwarded) == kept
 
 
 def test_the_sources_credentials_are_not_attributes():

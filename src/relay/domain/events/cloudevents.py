@@ -13,9 +13,6 @@ from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.times import parse_rfc_3339
 
 SPECVERSION = "1.0"
-MAX_HEADER_BYTES = 64 * 1024
-"""Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""
-
 MAX_ID_LENGTH = 255
 """Maximum length of an event ID. The specification has no limit, but Relay looks up receipts by this ID."""
 

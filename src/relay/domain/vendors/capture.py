@@ -13,14 +13,16 @@ import hmac
 import re
 from base64 import b64encode
 from collections.abc import Collection, Sequence
+from string import punctuation
+from urllib.parse import quote
 
 from msgspec.structs import replace
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.headers import is_reserved
+from relay.domain.delivery.headers import NO_CONTENT_TYPE_MARK, is_reserved
 from relay.domain.vendors.header_names import HeaderKind, header_kind
 from relay.domain.vendors.options import VendorOptions
-from relay.domain.vendors.original import BodySignature, OriginalRequest
+from relay.domain.vendors.original import BodySignature, Headers, OriginalRequest
 from relay.domain.vendors.request import VendorRequest
 from relay.domain.vendors.signatures.keys import STANDARD_PREFIX, secret_fingerprint
 from relay.domain.vendors.signatures.schemes import MAX_SIGNATURE_HEADER_BYTES, Scheme
@@ -34,6 +36,8 @@ MAX_BYTES = 6_144
 MAX_WITHHELD = 64
 _MAX_NAME_LENGTH = 64
 _OF_EVERY_REQUEST = frozenset({"accept-encoding", "connection", "content-length", "content-type", "host"})
+_CLOUDEVENT_HEADER = re.compile(r"ce-[a-z0-9]+")
+_REQUIRED_ATTRIBUTES = ("ce-id", "ce-source", "ce-specversion", "ce-type")
 
 _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
@@ -113,8 +117,7 @@ def _capture_headers(
     options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
 ) -> OriginalRequest:
     """Choose the headers to keep. Leave out those named in `skipped`, and those that reveal any of the `secrets`."""
-    url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]  # The last segment of the path.
-    searched = [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
+    searched = _searched_credentials(request, secrets)
     # The kinds of the headers that the source's provider or options name. A `PROOF` is a signature or a digest.
     declared = options.declared_headers
     candidates = []
@@ -122,7 +125,7 @@ def _capture_headers(
         kind = declared.get(name) or header_kind(name)
         if kind not in (HeaderKind.ORDINARY, HeaderKind.PROOF) or name in skipped or value in secrets:
             continue
-        if value[:7].lower().startswith(("basic ", "bearer ")) or any(secret in value for secret in searched):
+        if _has_auth_scheme(value) or any(secret in value for secret in searched):
             continue
         is_undeclared = name not in declared
         size = len(name) + len(value.encode()) + 4  # The colon, the space and the line ending take four bytes.
@@ -151,6 +154,47 @@ def _capture_headers(
         spellings=_unusual_spellings(request, passed_on.difference(options.spellings)),
         withheld=_withheld(request, passed_on),
     )
+
+
+def capture_cloudevent(options: VendorOptions, request: VendorRequest, secrets: Sequence[Secret]) -> Headers:
+    """Return the headers to store for a binary CloudEvent, which every endpoint gets.
+
+    They are not validated, because a vendor may never retry. An attribute's name, such as `ce-partitionkey`, is no
+    reason to withhold it, but a credential in its value is.
+    """
+    content_type = request.header("content-type").lower()
+    if not request.header("ce-specversion") or content_type.startswith(b"application/cloudevents"):
+        return ()
+    parts = [part for secret in secrets for part in options.provider.secret_parts(secret.expose())]
+    searched = _searched_credentials(request, parts)
+    credential_headers = {name for name, kind in options.declared_headers.items() if kind is not HeaderKind.ORDINARY}
+    candidates = []
+    for name in filter(_CLOUDEVENT_HEADER.fullmatch, request.lowercase_names() - credential_headers):
+        raw = request.header(name).strip()
+        text = raw.decode(errors="replace")
+        is_password = _has_auth_scheme(text) and header_kind(name) is HeaderKind.SECRET
+        if is_password or text in parts or any(credential in text for credential in searched):
+            continue
+        value = quote(raw, safe=punctuation + " ")
+        candidates.append((name not in _REQUIRED_ATTRIBUTES, len(name) + len(value) + 4, name, value))
+    attributes = []
+    bytes_left = MAX_BYTES
+    # The required attributes come first, and then the shortest.
+    for _, size, name, value in sorted(candidates)[:MAX_HEADERS]:
+        if size <= bytes_left:
+            bytes_left -= size
+            attributes.append((name, value))
+    return tuple(attributes) if content_type else (*attributes, NO_CONTENT_TYPE_MARK)
+
+
+def _searched_credentials(request: VendorRequest, secrets: Sequence[str]) -> list[str]:
+    """Return the secrets and the URL's token, which can be the source's only credential. Omit the short ones."""
+    url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]  # The last segment of the path.
+    return [secret for secret in (*secrets, url_token) if len(secret) >= _MIN_SEARCHED_LENGTH]
+
+
+def _has_auth_scheme(value: str) -> bool:
+    return value[:7].lower().startswith(("basic ", "bearer "))
 
 
 def _unusual_spellings(request: VendorRequest, names: Collection[str]) -> tuple[str, ...]:

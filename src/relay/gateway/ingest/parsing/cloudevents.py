@@ -14,7 +14,7 @@ import msgspec
 
 from relay.domain.delivery.headers import NO_CONTENT_TYPE_MARK
 from relay.domain.events import cloudevents
-from relay.domain.events.cloudevents import MAX_HEADER_BYTES, CloudEvent, InvalidCloudEvent
+from relay.domain.events.cloudevents import CloudEvent, InvalidCloudEvent
 from relay.domain.events.lazy_json import batches, open_container
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.gateway.ingest.parsing.headers import (
@@ -29,6 +29,9 @@ from relay.gateway.ingest.parsing.headers import (
 )
 from relay.web.errors import ErrorCode, ProblemError, reject
 from relay.web.json_bodies import decode_json
+
+MAX_HEADER_BYTES = 64 * 1024
+"""Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""
 
 STRUCTURED_CONTENT_TYPE = "application/cloudevents+json"
 
