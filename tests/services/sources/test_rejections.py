@@ -260,6 +260,15 @@ async def test_an_erasure_deletes_its_subjects_rejections_and_so_does_the_source
     assert await stored(harness) == 0
 
 
+async def test_a_kept_request_counts_as_a_match_for_an_operators_erasure(harness):
+    await send(harness, await mistyped(harness, subject_from="body:user"), b'{"user": "ada"}')
+    await harness.send("POST", "/v1/tenants", {"id": "acct_other", "name": "Other"})
+    for tenant, status, left in (("acct_other", 400, 1), ("acct_default", 202, 0)):
+        harness.default_headers[:] = [bearer((await harness.credentials.key("operator", tenant=tenant)).secret)]
+        reply = await harness.send("POST", "/v1/erasures", {"subject": "ada"})
+        assert (reply.status, await stored(harness)) == (status, left)
+
+
 async def test_rejections_expire_by_age_and_by_payload_retention(harness):
     source, retention = await mistyped(harness), Retention(harness.database)
     for _ in range(3):

@@ -50,6 +50,21 @@ async def test_erasure_shows_its_deadline_unless_it_discards_deliveries(harness,
         assert (page.values("data-status"), "data-deadline" in page.markup) == ([status], status == "running")
 
 
+async def test_operator_is_refused_for_a_match_elsewhere_only_before_switching_tenants(harness):
+    organization = await create_organization(harness.relay, "acct_org", ("ada", "bob"))
+    organization.act_in("ada")
+    await harness.relay.post_event(Relay_Subject="grace")
+    browser = harness.browser()
+    await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
+    assert (await browser.post("/console/erasures", {"subject": "grace"})).status == 422
+    for customer, erased in (("bob", 0), ("ada", 1)):
+        url = f"/console/erasures?tenant={organization.customers[customer]}"
+        await browser.get(url)
+        page = await browser.get((await browser.post(url, {"subject": "grace", **CONFIRMED})).location)
+        assert page.values("data-status") == ["done"]
+        assert await harness.relay.count("journal where erased_at is not null") == erased
+
+
 async def test_operator_erases_only_in_the_organization_on_the_form(harness):
     for tenant in ("acct_other", "acct_org"):
         organization = await create_organization(harness.relay, tenant, ("ada",))
