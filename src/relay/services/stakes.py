@@ -106,7 +106,7 @@ async def _read(  # noqa: C901 - one case for each operation
             stakes = await tenants.get_deletion_stakes(client, parse_tenant_id(target))
         case "revoke_key":
             key = await keys.get_key(client, parse_id(ids.KEY, target))
-            stakes = (await keys.get_revocation_stakes(client, [key.id]))[key.id]
+            stakes = (await keys.get_revocation_stakes(client, [key]))[key.id]
         case "remove_event_type":
             stakes = event_types.deletion_stakes(await event_types.get_event_type(client, target))
         case "erase_payload":

@@ -159,6 +159,7 @@ async def edit(harness, operation, path, change):
     """Make a change, check that its response reports its stakes, and return them."""
     planned = {"operation": operation, "id": path.rpartition("/")[2], "body": change}
     stakes = (await ok(harness, "POST", "/v1/stakes", planned))["stakes"]
+    stakes = [stake for stake in stakes if stake["code"] != "schemas_required"]  # A write runs no preview.
     warnings = (await ok(harness, "PATCH", path, change))["warnings"]
     assert all(any(warning.startswith(stake["text"]) for warning in warnings) for stake in stakes), (stakes, warnings)
     assert all(stake["is_exact"] for stake in stakes)

@@ -20,6 +20,8 @@ from relay.wording.stakes import RevokeKey, Stake, at_stake, warnings_of
 
 _LISTING = paging.Paginator("keys", paging.BY_ID)
 
+_PORTAL_SCOPES = frozenset({*ADMIN_SCOPES, Scope.PORTAL, Scope.SUPPORT})  # These can open a portal session.
+
 MAX_NAMED = 10
 """How many keys a revocation's warning names. It is a header, whose size proxies limit."""
 
@@ -93,11 +95,22 @@ async def get_key(ctx: Context, key_id: UUID) -> KeyShown:
 
 
 @query()
-async def get_revocation_stakes(ctx: Context, key_ids: Sequence[str], own: str | None = None) -> dict[str, list[Stake]]:
+async def get_revocation_stakes(
+    ctx: Context, keys: Sequence[KeyShown], own: str | None = None
+) -> dict[str, list[Stake]]:
     """Return what revoking each key would put at stake. `own` is the ID of the one with which the user signed in."""
     only = await ctx.credentials.only_operator_key() if ctx.is_operator else None  # No other caller can revoke it.
     last_operator = only and ids.write(ids.KEY, only)
-    return {key_id: at_stake(RevokeKey(key_id == last_operator, key_id == own)) for key_id in key_ids}
+    stakes = {}
+    for key in keys:
+        revocation = RevokeKey(
+            is_last_operator=key.id == last_operator,
+            is_own=key.id == own,
+            last_used_at=datetime.fromisoformat(key.last_used_at) if key.last_used_at else None,
+            opens_portals=not _PORTAL_SCOPES.isdisjoint(key.scopes),
+        )
+        stakes[key.id] = at_stake(revocation)
+    return stakes
 
 
 @query()
@@ -114,7 +127,7 @@ async def find_last_admin_key(ctx: Context, listed: Sequence[KeyShown]) -> str |
 @command(on_full_disk=True)
 async def revoke_key(ctx: Context, key_id: UUID) -> list[str]:
     """Revoke a key, and return the warnings."""
-    (stakes,) = (await get_revocation_stakes(ctx.client, [ids.write(ids.KEY, key_id)])).values()
+    (stakes,) = (await get_revocation_stakes(ctx.client, [await get_key(ctx.client, key_id)])).values()
     try:
         await apply_change(
             ctx,

@@ -8,16 +8,23 @@ from relay.domain.transformations.script import Script
 from relay.services.context import Context
 from relay.services.endpoints.fates import SCRIPT_SECONDS, ScriptTrial
 from relay.services.endpoints.stakes import count_undecided, read_backlogs
+from relay.services.preview.proposal import Proposal
+from relay.services.preview.service import preview_changes
 from relay.store.auth.tenants import TenantRow
+from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.config import NEWEST
 from relay.store.endpoints.excluded import AffectedDeliveries
 from relay.store.erasure.expiry import count_expiring
+from relay.store.journal.matching import StoredEvents
 from relay.transports.registry import CHAT_TRANSPORTS
+from relay.web.errors import ProblemError
 from relay.web.paging import MAX_LIMIT
+from relay.wording import lockouts
 from relay.wording.stakes import NONE, Backlog, Count, DeleteCustomer, EditTenant, Stake, at_stake
 
 _MAX_EVENTS = 10_000
 _MAX_CHATS = 100
+_NEWEST_EVENTS = 100  # More than one, because tests do not count.
 
 
 async def change_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> list[Stake]:
@@ -40,7 +47,34 @@ async def change_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> l
             if new.chat_transformation
             else replace(edit, untransformed=affected)
         )
-    return at_stake(edit)
+    return at_stake(edit) + await _uid_stakes(ctx, tenant, new)
+
+
+async def _uid_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> list[Stake]:
+    old_uid = tenant.config.uid
+    if old_uid is None or new.uid == old_uid:
+        return []
+    samples = ctx.deps.store(StoredEvents).samples
+    try:
+        events = await samples.describe([tenant.id], list(await samples.of_tenant(tenant.id, _NEWEST_EVENTS)))
+    except StoreUnavailable:
+        return [lockouts.UNCHECKED]
+    since = ctx.deps.runtime.now() - lockouts.RECENT
+    return [lockouts.changing_uid(old_uid)] if any(event.received_at >= since for event in events) else []
+
+
+async def strictness_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> list[Stake]:
+    """Preview strict schemas, if the change turns them on. That takes seconds, so only a question calls this."""
+    if tenant.config.strict_schemas or not new.strict_schemas:
+        return []
+    try:
+        impact = await preview_changes((await ctx.in_tenant(tenant.id)).client, Proposal(strict_schemas=True))
+    except ProblemError, StoreUnavailable:
+        return [lockouts.UNCHECKED]
+    if impact.rejected:
+        types = [part.type for part in impact.breakdown if part.type and part.rejected]
+        return [lockouts.requiring_schemas(impact.rejected, types)]
+    return [lockouts.UNCHECKED] if impact.coverage.gaps else []
 
 
 async def _shorter_retention(ctx: Context, old: TenantConfig, new: TenantConfig) -> int | None:

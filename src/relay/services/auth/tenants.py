@@ -34,7 +34,7 @@ from relay.services.auth.tenant_models import (
     TenantQuery,
     TenantShown,
 )
-from relay.services.auth.tenant_stakes import change_stakes, deletion_stakes
+from relay.services.auth.tenant_stakes import change_stakes, deletion_stakes, strictness_stakes
 from relay.services.context import Context, command, query
 from relay.services.endpoints.default_warnings import old_default_warnings
 from relay.services.endpoints.defaults import changed_customer_defaults, changed_defaults
@@ -173,7 +173,8 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
 async def get_change_stakes(ctx: Context, reference: str, change: TenantChange) -> list[Stake]:
     """Validate a change, and return what it would put at stake now."""
     tenant, update = await _prepare_change(ctx, reference, change)
-    return await change_stakes(ctx, tenant, update(tenant.config))
+    new = update(tenant.config)
+    return await change_stakes(ctx, tenant, new) + await strictness_stakes(ctx, tenant, new)
 
 
 async def _prepare_change(

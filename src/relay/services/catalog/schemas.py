@@ -20,6 +20,8 @@ from relay.store.catalog.schemas import ListedSchema, SchemaStore, StoredSchema
 from relay.store.db.errors import SchemaLimitReached
 from relay.web import paging, timestamps
 from relay.web.errors import ErrorCode, Problem, ProblemError, invalid, reject
+from relay.wording.lockouts import deleting_schema
+from relay.wording.stakes import Stake
 
 VersionText = Annotated[str, Field(json_schema_extra={"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]})]
 ExampleWarnings = Annotated[
@@ -127,6 +129,20 @@ async def withdraw_schema(ctx: Context, event_type: str, version: str) -> None:
         name = None
     if name is None or not await ctx.schemas.withdraw(ctx.tenant, name):
         raise ProblemError(NO_OWN_SCHEMA)
+
+
+@query()
+async def get_withdrawal_stakes(ctx: Context, name: SchemaName) -> list[Stake]:
+    """Return how Relay would validate a type's events without one of the tenant's own schemas."""
+    catalog = await ctx.deps.store(SchemaStore).catalog(ctx.deps.preview_turns.catalog)
+    organization = ctx.caller.organization or ctx.tenant
+    versions = [number for number in catalog.numbers.get((ctx.tenant, name.type)) or () if number != name.number]
+    is_inherited = not versions and organization != ctx.tenant
+    if is_inherited:
+        versions = list(catalog.numbers.get((organization, name.type)) or ())
+    successor = SchemaName(name.type, versions[-1]) if versions else None
+    is_strict = ctx.tenant in catalog.strict or organization in catalog.strict
+    return [deleting_schema(name.type, successor, is_inherited=is_inherited, is_strict=is_strict)]
 
 
 def read_name(text: str) -> SchemaName:

@@ -13,6 +13,7 @@ from relay.services.context import Context, query
 from relay.services.endpoints.service import all_endpoints
 from relay.services.parsing import invalid_field
 from relay.services.sources.errors import source_errors
+from relay.services.sources.lockouts import read_lockouts
 from relay.services.sources.models import SourceChange, SourceNew
 from relay.services.sources.preparation import PreparedSource, prepare_source
 from relay.services.sources.vendor_models import SourceRotation
@@ -42,7 +43,7 @@ async def get_change_stakes(ctx: Context, source_id: UUID, change: SourceChange)
     with source_errors():
         source = await ctx.sources.source(ctx.tenant, source_id)
         prepared = prepare_source(ctx, source, change)
-    return await read_sender_stakes(ctx, ctx.tenant, source, prepared)
+    return await read_sender_stakes(ctx, ctx.tenant, source, prepared) + await read_lockouts(ctx, source, prepared)
 
 
 @query()

@@ -8,6 +8,9 @@ from uuid import UUID
 from relay.store.db.database import Database
 from relay.store.journal.withholding import find_withheld
 
+_SOURCE_SAMPLE = (5_000, 1_000, 20)
+"""How many of a source's newest events, how many types, and how many events of each type `types_of_source` examines."""
+
 
 @dataclass(frozen=True, slots=True)
 class SampledEvent:
@@ -44,6 +47,11 @@ class Samples:
     async def of_source(self, tenant: str, source: str, limit: int) -> dict[UUID, str]:
         """Return event types by receipt."""
         return {row["id"]: row["type"] for row in await self._database.fetch("sample_of_source", tenant, source, limit)}
+
+    async def types_of_source(self, tenant: str, names: Sequence[str], since: datetime) -> list[str]:
+        """Return the types that a source has published since a time, to its tenant or that tenant's customers."""
+        rows = await self._database.fetch("recent_types_of_source", tenant, names, since, *_SOURCE_SAMPLE)
+        return [row["type"] for row in rows]
 
     async def of_types(
         self, pairs: Sequence[tuple[str, str]], limit: int, before: datetime | None = None

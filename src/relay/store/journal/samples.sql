@@ -36,6 +36,49 @@ select j.receipt_id as id, j.type from (
 where j.tenant = $tenant
 order by j.receipt_id desc;
 
+-- name: recent_types_of_source
+-- parameters: tenant, source_names text[], since timestamptz, newest_events, max_keys, max_per_type
+-- index: journal_source, receipts_type, journal_pkey, tenants_pkey
+-- Return the types that a source has published to a tenant or its customers, apart from tests. The list can be incomplete.
+-- The source's newest events have its common types. For the rare ones, skip from key to key, as `stored_types` does.
+with recursive kind as (
+    (select type_key(r.tenant, r.type) as key, r.tenant, 1 as steps from receipts r
+     order by type_key(r.tenant, r.type) limit 1)
+    union all
+    select n.key, n.tenant, k.steps + 1 from kind k
+    cross join lateral (
+        select type_key(r.tenant, r.type) as key, r.tenant from receipts r
+        where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
+    ) n
+    where k.steps < $max_keys::integer
+), sample as (
+    select j.* from unnest($source_names::text[]) as s (name)
+    cross join lateral (
+        select j0.receipt_id, j0.tenant, j0.source, j0.type, j0.forwarded from journal j0
+        where source_key(j0.source, j0.receipt_id) between source_key(s.name, first_id_at($since::timestamptz))
+                                                       and source_key(s.name, 'ffffffff-ffff-ffff-ffff-ffffffffffff')
+        order by source_key(j0.source, j0.receipt_id) desc limit $newest_events
+    ) j
+    union all
+    select j.* from kind k
+    cross join lateral (
+        select r0.id, r0.journal_day from receipts r0
+        where type_key(r0.tenant, r0.type) = k.key order by time_slot(r0.id) desc limit $max_per_type
+    ) r
+    cross join lateral (
+        select j0.receipt_id, j0.tenant, j0.source, j0.type, j0.forwarded from journal j0
+        where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
+    ) j
+    where k.tenant = $tenant::text or (select t.parent from tenants t where t.id = k.tenant) = $tenant
+), published as materialized (
+    select distinct s.tenant, s.type from sample s
+    where s.source = any ($source_names) and s.receipt_id >= first_id_at($since) and not is_source_test(s.forwarded)
+)
+select p.type from published p
+where p.tenant = $tenant or (select t.parent from tenants t where t.id = p.tenant) = $tenant
+group by p.type
+order by p.type collate "C";
+
 -- name: sample_of_endpoint
 -- parameters: endpoint, limit
 -- index: deliveries_to_unscheduled, deliveries_leased, deliveries_to_delivered, deliveries_to_dead

@@ -1,5 +1,6 @@
 """On a terminal, a command that cannot be undone first says what is at stake."""
 
+from relay.wording.lockouts import excluding_types, requiring_schemas
 from relay.wording.stakes import (
     Backlog,
     Count,
@@ -54,6 +55,27 @@ def test_only_the_last_operator_key_has_a_warning(acme):
     shell = Shell(RELAY_URL=str(acme.http.base_url), RELAY_API_KEY=secret)
     (key,) = acme.call("GET", "keys", "acct_default")["data"]
     last = RevokeKey(is_last_operator=True)
-    assert not unsaid(last, decline(shell, "keys", "delete", key["id"]))
+    assert "last_operator" not in unsaid(last, decline(shell, "keys", "delete", key["id"]))
     acme.call("POST", "keys", "acct_default", name="second", scopes=["operator"])
-    assert unsaid(last, decline(shell, "keys", "delete", key["id"])) == ["last_operator"]
+    assert "last_operator" in unsaid(last, decline(shell, "keys", "delete", key["id"]))
+
+
+def test_a_terminal_asks_before_it_locks_out_a_producer_and_a_script_acts(acme):
+    source = acme.call("POST", "sources", acme.id, name="billing", auth=["bearer"])
+    headers = {"authorization": f"Bearer {source['secret']}"}
+    acme.http.post("/v1/events", json={"type": "paid"}, headers=headers).raise_for_status()
+    edits = (
+        (("sources", "update", "billing", "--type", "other"), excluding_types(["paid"])),
+        (("admin", "tenants", "update", acme.id, "--strict-schemas"), requiring_schemas(1, ["paid"])),
+    )
+
+    def settings():
+        strict = acme.call("GET", f"tenants/{acme.id}", acme.id)["strict_schemas"]
+        return acme.call("GET", f"sources/{source['id']}", acme.id)["event_types"], strict
+
+    for command, stake in edits:
+        assert stake.text in decline(acme.shell, *command)
+    assert settings() == (None, False)
+    for command, _ in edits:
+        assert "paid" in acme.run(" ".join(command))[1]
+    assert settings() == (["other"], True)

@@ -51,3 +51,30 @@ async def test_deleting_a_customer_counts_its_waiting_events(visitor, relay, dev
     _, page = await visitor.open_page(settings, device, key=organization.admin)
     await page.get_by_role("button", name="Delete").click()
     await expect_stakes(page, "failed", "final")
+
+
+async def test_a_source_asks_before_it_locks_out_its_producer(visitor, tenant, device):
+    source = tenant.call("POST", "/v1/sources", {"name": "billing", "auth": ["bearer"]})
+    _, page = await visitor.open_page(f"/console/settings/sources/{source['id']}", device, key=tenant.admin)
+    async with httpx.AsyncClient(headers={"authorization": f"Bearer {source['secret']}"}) as client:
+        (await client.post(httpx.URL(page.url).join("/v1/events"), json={"type": "order.paid"})).raise_for_status()
+    await page.locator("details.section summary", has_text="Settings").click()
+    await page.locator("[name=auth][value=hmac]").check()
+    await page.locator("[name=event_types]").fill("orders.*")
+    await page.get_by_role("button", name="Save changes").click()
+    await expect_stakes(page, "auth_added", "types_forbidden")
+    assert tenant.call("GET", f"/v1/sources/{source['id']}")["auth"] == ["bearer"]
+    await page.get_by_role("button", name="Save changes").click()
+    await expect(page.get_by_role("heading", name="updated")).to_be_visible()
+    assert tenant.call("GET", f"/v1/sources/{source['id']}")["auth"] == ["bearer", "hmac"]
+
+
+async def test_revoking_in_a_corrected_rotation_says_that_the_earlier_secret_ends(visitor, tenant, device):
+    source = tenant.call("POST", "/v1/sources", {"name": "code", "provider": "github", "secret": "working"})
+    tenant.call("POST", f"/v1/sources/{source['id']}/rotate", {"secret": "typo"})
+    _, page = await visitor.open_page(f"/console/settings/sources/{source['id']}", device, key=tenant.admin)
+    await page.locator("details:has([name=revoke])").evaluate_all("all => all.forEach(each => each.open = true)")
+    for revokes in (False, True):
+        await page.locator("[name=revoke]").set_checked(revokes)
+        await expect(page.locator(".if-revoked")).to_be_visible(visible=revokes)
+        await expect(page.locator("[data-stake=corrected]")).to_be_visible(visible=not revokes)
