@@ -115,6 +115,7 @@ def test_bound_key_sends_as_source_with_its_own_scopes() -> None:
 
 
 INVALID = AuthFailure(AuthFailureReason.INVALID)
+WRONG_CERTIFICATE = AuthFailure(AuthFailureReason.WRONG_CERTIFICATE)
 UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
 MISSING = AuthFailure(AuthFailureReason.MISSING)
 MIXED = AuthFailure(AuthFailureReason.MIXED)
@@ -124,7 +125,7 @@ MIXED = AuthFailure(AuthFailureReason.MIXED)
     ("presented", "expected"),
     [
         (NO_CREDENTIALS, MISSING),
-        (PresentedCredentials(subjects=("unknown",)), INVALID),
+        (PresentedCredentials(subjects=("unknown",)), WRONG_CERTIFICATE),
         (with_bearer("unknown-token"), INVALID),
         (with_bearer("old"), INVALID),  # A signing secret is not a bearer token.
         (PresentedCredentials(signed=("unknown", NEW)), UNSIGNED),
@@ -166,7 +167,9 @@ def test_source_requires_all_its_auth_methods(required: frozenset[Proof], provid
     if isinstance(result, AuthFailure) and provided:
         # A certificate identifies no source unless that source requires mTLS.
         is_unknown = provided == {Proof.MTLS} and Proof.MTLS not in required
-        assert result == (INVALID if is_unknown else AuthFailure(AuthFailureReason.MISSING, required - provided))
+        assert result == (
+            WRONG_CERTIFICATE if is_unknown else AuthFailure(AuthFailureReason.MISSING, required - provided)
+        )
 
 
 def test_unknown_certificate_does_not_invalidate_bearer() -> None:
@@ -188,7 +191,7 @@ def test_wrong_certificate_is_rejected_despite_other_credentials(auth: set[Proof
         assert isinstance(result, Identity)
         assert (result.tenant, result.source) == (B, "theirs")
     else:
-        assert result == INVALID
+        assert result == WRONG_CERTIFICATE
 
 
 @pytest.mark.parametrize("auth", [{Proof.MTLS}, {Proof.MTLS, Proof.HMAC}, {Proof.MTLS, Proof.BEARER}])
@@ -202,7 +205,7 @@ def test_certificate_matching_two_sources_needs_another_credential(
     )
     result = credential_set(source(*auth, keyed=True), OTHER_SOURCE, k=FOR_BILLING).authenticate(presented, 0.0)
     if auth == {Proof.MTLS}:
-        assert result == INVALID
+        assert result == WRONG_CERTIFICATE
     else:
         assert isinstance(result, Identity)
         assert (result.tenant, result.source) == (A, "billing")

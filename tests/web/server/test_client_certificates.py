@@ -219,6 +219,23 @@ async def test_trusted_certificate_without_source_is_rejected(site: TlsGateway) 
             assert status_and_code(await wire.exchange(event_request(path=path))) == INVALID, path
 
 
+async def test_wrong_names_are_listed_without_the_sources_subject(site: TlsGateway) -> None:
+    made = await site.harness.credentials.source("bearer", "mtls", name="billing", subject=NAME)
+    certificate = site.clients.issue("one.example.com", "two.example.com", common_names=["ignored"])
+    fingerprint = fingerprint_subject(sha256(certificate.der).digest())
+    for headers in ([], [bearer(made.secret)]):
+        reply = await site.post(certificate, *headers)
+        assert status_and_code(reply) == INVALID
+        assert f"one.example.com, two.example.com, {fingerprint}" in reply.json()["detail"]
+        assert "billing" not in json.dumps(reply.json())
+
+
+async def test_a_long_list_of_wrong_names_is_shortened(site: TlsGateway) -> None:
+    reply = await site.post(site.clients.issue(*(f"host-{number}.example.com" for number in range(50))))
+    assert status_and_code(reply) == INVALID
+    assert reply.json()["detail"].count(".example.com") == 10
+
+
 NEAR_MISSES = [
     (["mine.example.com"], [NAME]),  # Another tenant's common name alongside the client's own name.
     ([x509.IPAddress(ip_address("127.0.0.1"))], [NAME]),
