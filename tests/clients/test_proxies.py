@@ -11,7 +11,7 @@ import pytest
 from relay.api_client.connections import ProxyFailed, Transport
 from relay.portability.proxies import find_proxy
 from relay_client import APIConnectionError, AsyncRelay, Relay, _environment
-from relay_client._certificate import CertificateClient
+from relay_client._certificate import CertificateTransport
 from tests.cli.conftest import Shell
 from tests.cli.scripted_api import scripted
 from tests.support.certificates import issue
@@ -45,7 +45,7 @@ def with_async_client(url):
 
 
 def with_forwarders_client(url):
-    with CertificateClient(url, _environment.tls_context(), None) as http:
+    with httpx.Client(transport=CertificateTransport(url), trust_env=False) as http:
         Relay(url, max_retries=0, http_client=http).request("GET", PATH)
 
 

@@ -1,6 +1,8 @@
 """Every publisher signs and presents a client certificate, to a gateway whose own certificate has a private CA."""
 
+import asyncio
 import json
+import re
 import shutil
 import ssl
 import subprocess
@@ -20,10 +22,10 @@ from relay.api_client import source_auth
 from relay.portability.tls import client_context
 from relay_client import AsyncRelay, AuthenticationError, Event, Relay, _operations, outbox
 from tests.cli.conftest import Shell
-from tests.support.certificates import ClientCA, issue
+from tests.support.certificates import FOR_SERVERS, ClientCA, issue
 from tests.support.doc_blocks import block
 from tests.support.forwarding import SqsQueue, item, payloads, stop
-from tests.support.installation import LOOPBACK, Installation
+from tests.support.installation import LOOPBACK, START_SECONDS, Installation, eventually
 from tests.support.outbox import count_rows, sql_enqueue
 from tests.support.releases import PREVIOUS, ROOT, ReleasedCode
 from tests.support.tools import node
@@ -42,6 +44,7 @@ class Billing:
     installation: Installation
     variables: dict[str, str]
     tls: ssl.SSLContext
+    clients: ClientCA
 
     def client(self, kind, http, **options):
         options = {"source": "billing", "signing_secret": self.variables["RELAY_SOURCE_SECRET"], **options}
@@ -73,7 +76,7 @@ def start(installation, key):
         secret = Relay(gateway.url, key, http_client=http).sources.create(**source)["secret"]
     variables = dict(line.split("=") for line in block(GUIDE, "RELAY_SOURCE=billing").text.split())
     variables |= {"RELAY_URL": gateway.url, "RELAY_SOURCE_SECRET": secret}
-    return Billing(installation, variables, certificate.context(server.ca_file))
+    return Billing(installation, variables, certificate.context(server.ca_file), clients)
 
 
 @pytest.fixture
@@ -210,6 +213,53 @@ def test_commands_say_that_the_certificate_has_expired(billing, application_db):
         assert result.returncode != 0
         assert f"expired at {day}" in result.stderr
         assert "relay up" not in result.stderr
+
+
+def test_commands_point_to_the_gateways_log_for_a_server_certificate(billing, application_db):
+    wrong = billing.clients.issue("billing.example.com", usages=FOR_SERVERS)
+    change = {"RELAY_CLIENT_CERT": str(wrong.certificate), "RELAY_CLIENT_KEY": str(wrong.key)}
+    billing.installation.environment |= change
+    sql_enqueue(application_db, type="a", payload="1")
+    forward = ("-m", "relay_client", "forward", "--once", "--database-url", billing.installation.dsn)
+
+    for result in (billing.installation.run("send", "a"), billing.run_python(*forward, **change)):
+        assert result.returncode != 0
+        assert "client_certificate_rejected" in result.stderr
+        assert "relay up" not in result.stderr
+
+
+@pytest.mark.parametrize("command", [("relay", "forward"), ("relay_client", "forward", "--database-url")], ids=" ".join)
+async def test_a_running_forwarder_follows_its_certificates_files(billing, application_db, command):
+    """It starts with an expired pair, and gets half of a renewal, a pair with a wrong name, and then the right one."""
+    directory, log = billing.installation.directory, billing.installation.directory / "forwarder.log"
+    expired = billing.clients.issue("billing.example.com", begins=-timedelta(days=9), ends=-timedelta(days=2))
+    misnamed, renewed = billing.clients.issue("stranger.example.com"), billing.clients.issue("billing.example.com")
+
+    def install(*files):
+        for file in files:
+            file.replace(directory / f"billing{file.suffix}")
+
+    async def logged(pattern):
+        await eventually(lambda: asyncio.to_thread(lambda: re.search(pattern, log.read_text())), START_SECONDS, pattern)
+
+    install(expired.certificate, expired.key)
+    sql_enqueue(application_db, type="a", payload="1")
+    environment = billing.variables | {"PYTHONPATH": str(ROOT / "clients/python/src"), "HOME": str(directory)}
+    with log.open("wb") as output:
+        forwarder = await asyncio.create_subprocess_exec(
+            sys.executable, "-m", *command, billing.installation.dsn, env=environment, cwd=directory, stderr=output
+        )
+    try:
+        await logged("No response from Relay.*expired at")
+        install(misnamed.certificate)
+        await logged("(?s)Cannot load.*expired at|expired at[^\n]*Cannot load")  # The old pair is still in use.
+        install(misnamed.key)
+        await logged("stranger.example.com")  # This 401 leaves a connection open, with the wrong certificate.
+        install(renewed.certificate, renewed.key)
+        assert await payloads(billing.installation, 1) == [b"1"]
+    finally:
+        forwarder.kill()
+        await forwarder.wait()
 
 
 async def test_both_outbox_forwarders(billing, application_db):

@@ -4,7 +4,6 @@ import argparse
 import logging
 import os
 import re
-import ssl
 import sys
 from collections.abc import Sequence
 from typing import Any, NoReturn
@@ -12,8 +11,7 @@ from typing import Any, NoReturn
 import httpx
 
 from relay_client import Relay, RelayError, inbox, outbox
-from relay_client._certificate import CertificateClient
-from relay_client._environment import tls_context
+from relay_client._certificate import CertificateTransport
 from relay_client._operations import counted, log
 
 _PROGRAM = "relay-outbox"
@@ -107,23 +105,14 @@ def _variable(name: str) -> str | None:
     return os.environ.get(name, "").strip() or None
 
 
-def _tls_context(url: str) -> ssl.SSLContext:
+def _transport(url: str) -> CertificateTransport:
     """Trust the certificate authorities that the environment names, and present its client certificate, if any."""
     certificate, key = _variable("RELAY_CLIENT_CERT"), _variable("RELAY_CLIENT_KEY")
     if key and not certificate:
         raise ValueError("RELAY_CLIENT_KEY requires a certificate. Also set RELAY_CLIENT_CERT.")
     if certificate and not url.lower().startswith("https:"):
         raise ValueError("RELAY_CLIENT_CERT requires TLS. Use https:// in Relay's URL.")
-    try:
-        context = tls_context()
-        if certificate:
-            context.load_cert_chain(certificate, key, password="")  # Without a password, OpenSSL could prompt for one.
-    except OSError as error:
-        raise ValueError(
-            f"Cannot load a certificate ({error.strerror}). Check that SSL_CERT_FILE, RELAY_CLIENT_CERT and "
-            "RELAY_CLIENT_KEY name PEM files, and that the key is unencrypted."
-        ) from error
-    return context
+    return CertificateTransport(url, certificate, key)
 
 
 def _forward(args: argparse.Namespace) -> None:
@@ -137,7 +126,7 @@ def _forward(args: argparse.Namespace) -> None:
         raise ValueError("Set both RELAY_SOURCE and RELAY_SOURCE_SECRET, or neither.")
     if not (api_key or source or _variable("RELAY_CLIENT_CERT")):
         log.warning("RELAY_API_KEY is not set. If Relay returns 401, set it to a key with the `ingest` scope.")
-    with CertificateClient(args.url, _tls_context(args.url), _variable("RELAY_CLIENT_CERT")) as http:
+    with httpx.Client(transport=_transport(args.url), trust_env=False) as http:
         relay = Relay(args.url, api_key, http_client=http, source=source, signing_secret=secret)
         log.info("Forwarding the outbox.")
         options = {"once": args.once, "batch_size": args.batch_size, "poll_seconds": args.poll_seconds}
