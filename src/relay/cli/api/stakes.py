@@ -5,11 +5,14 @@ needs --yes for a deletion, and for a shorter retention that erases stored data.
 """
 
 from collections.abc import Mapping, Sequence
+from http import HTTPStatus
 from typing import TYPE_CHECKING, NamedTuple
 
-from relay.api_client import ApiClient
-from relay.cli.input.stdin import confirm_unless, is_interactive
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api.command import remove
+from relay.cli.input.stdin import ask_to_cover_later, confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
+from relay.cli.output.streams import Streams
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.stakes import Consent
 from relay.wording.kept_requests import NONE_KEPT
@@ -64,10 +67,27 @@ def confirm_deletion(relay: ApiClient, operation: str, target: str, question: st
         return Shown()
     stakes = fetch_stakes(relay, operation, target)["stakes"]
     confirm_stakes(stakes, question)
+    return _shown(stakes)
+
+
+def remove_with_kept(
+    relay: ApiClient, streams: Streams, operation: str, target: str, question: str, *, path: str, done: str, yes: bool
+) -> None:
+    """Confirm and send a deletion. If its kept requests change, ask again, and offer to cover later ones."""
+    texts, kept_version = confirm_deletion(relay, operation, target, question, yes=yes)
+    while True:
+        query = "" if kept_version is None else f"?kept_version={kept_version}"
+        try:
+            return remove(relay, streams, path + query, done, texts, id=target)
+        except ApiError as error:
+            if error.status != HTTPStatus.PRECONDITION_FAILED or kept_version is None:
+                raise
+        stakes = fetch_stakes(relay, operation, target)["stakes"]
+        texts, kept_version = _shown(stakes)
+        if ask_to_cover_later(as_prompt(stakes, "Nothing was deleted, because the rejected requests have changed.")):
+            kept_version = None
+
+
+def _shown(stakes: Sequence[StakeShown]) -> Shown:
     kept_version = next((stake["version"] for stake in stakes if stake["code"] == "destroyed"), NONE_KEPT)
     return Shown([stake["text"] for stake in stakes], kept_version)
-
-
-def up_to(path: str, kept_version: str | None) -> str:
-    """Limit the deletion at `path` to the kept requests that its question showed."""
-    return path if kept_version is None else f"{path}?kept_version={kept_version}"

@@ -11,6 +11,7 @@ import asyncpg
 import httpx
 import pytest
 
+from relay.cli.main import main
 from relay.services.stakes import Operation
 from tests.cli.commands.resources.organization import acme, operator
 from tests.cli.conftest import run_on_terminal
@@ -333,6 +334,41 @@ def test_a_confirmation_spares_the_requests_that_it_did_not_show(acme, shared_ds
         assert backlog.state() == backlog.before | {"total": 1 if has_expiry else 2}
         browser.post(path, data=_form(asked_again, path)).raise_for_status()
     assert backlog.state() == backlog.before | AFTERWARD[name]
+
+
+@pytest.mark.parametrize("name", ["delete_source", "discard", "delete_customer"])
+def test_a_page_offers_to_cover_later_requests_once_they_have_changed(acme, shared_dsn, name):
+    backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=True)
+    with _browser(backlog) as browser:
+        path, page = _open_question(backlog, browser)
+        assert 'name="covers_later"' not in page.text
+        backlog.reject_request(1)
+        asked_again = browser.post(path, data=_form(page, path))
+        backlog.reject_request(2)
+        browser.post(path, data=_form(asked_again, path, "covers_later") | {"covers_later": "yes"}).raise_for_status()
+    assert backlog.state() == backlog.before | AFTERWARD[name]
+
+
+@pytest.mark.parametrize("name", ["delete_source", "discard", "delete_customer"])
+@pytest.mark.parametrize("last_answer", ["all", "abort"])
+def test_a_terminal_offers_to_cover_later_requests_once_they_have_changed(
+    acme, shared_dsn, monkeypatch, name, last_answer
+):
+    backlog = Backlog(acme, shared_dsn, ACTIONS[name], in_customer=True)
+    answers = [last_answer, "these", True]
+
+    def answer_after_another_request(*_, **__):
+        backlog.reject_request(len(answers))
+        return answers.pop()
+
+    monkeypatch.setattr("relay.cli.input.stdin.is_interactive", lambda: True)
+    monkeypatch.setattr("click.confirm", answer_after_another_request)
+    monkeypatch.setattr("click.prompt", answer_after_another_request)
+    for variable in ("RELAY_URL", "RELAY_API_KEY"):
+        monkeypatch.setenv(variable, acme.shell.environment[variable])
+    exit_code = main(backlog.fill(backlog.action.command).split())
+    assert (answers, exit_code) == ([], 0 if last_answer == "all" else 1)
+    assert backlog.state() == backlog.before | (AFTERWARD[name] if last_answer == "all" else {"total": 4})
 
 
 def test_a_bulk_preview_adds_up_equal_losses(acme, shared_dsn):
