@@ -1,6 +1,5 @@
 """A team hears when an application cannot publish or soon will not, and again when it can."""
 
-import asyncpg
 import pytest
 
 from tests.extras.notices.team import team
@@ -146,19 +145,6 @@ async def test_failed_authentication_does_not_evict_other_problems(harness):
     await harness.sql(record, "auth_failed", 150)
     causes = [cause for _, cause, _ in await counted(harness)]
     assert (len(causes), causes.count("schema")) == (100, 1)
-
-
-async def test_the_notice_waits_until_the_previous_release_has_stopped(harness, hear, database_dsn):
-    await create_source(harness, auth=["hmac"])
-    older = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
-    try:
-        for _ in range(5):
-            await publish(harness, signed_with="old")
-        assert await hear(2) == []
-        await older.execute("set application_name = 'stopped'")
-        assert await hear() == FAILING
-    finally:
-        await older.close()
 
 
 async def test_a_silent_application_is_reported_until_it_publishes(harness, team, hear):

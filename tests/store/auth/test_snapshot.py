@@ -272,7 +272,7 @@ async def test_a_change_reads_few_rows_however_many_exist(harness, admin):
             changed = await connection.fetchrow(statements.text("changed_credentials"), *known)
             await connection.fetch(statements.text("changed_rules"), routes.versions.rules, routes.mark, *known)
             await connection.fetch(statements.text("load_catalog"), catalog.version, catalog.mark)
-            assert [len(each) for each in json.loads(changed["changes"]).values()] == [1, 1, 1]
+            assert [len(each) for each in json.loads(changed["changes"]).values()] == [1, 1, 1, 0]
             return await connection.fetchval(rows_read) - before
 
     await cost_of_a_change()

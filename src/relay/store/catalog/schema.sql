@@ -46,5 +46,6 @@ create table producer_errors (
     events bigint not null,
     first_at timestamptz not null,
     last_at timestamptz not null,
+    revoked_key text,  -- For `auth_failed`, the name of the latest revoked key that a request had.
     primary key (tenant, producer, cause)
 );

@@ -121,6 +121,12 @@ select v.schemas,
                  and k.expires_at > now() + interval '1 minute') as taken
 from versions v;
 
+-- name: record_revoked_key
+-- parameters: tenant, producer, key_name
+-- index:
+update producer_errors p set revoked_key = $key_name
+where p.tenant = $tenant and p.producer = $producer and p.cause = 'auth_failed';
+
 -- name: record_producer_errors
 -- parameters: tenants text[], producers text[], causes text[], event_types text[], counts bigint[]
 -- index:

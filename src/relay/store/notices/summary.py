@@ -15,7 +15,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.health import MAX_BACKLOG_COUNT
 from relay.domain.notices.problems import BACKLOG_AGE, FAILING_EVENT_TIME, FAILING_TIME
 from relay.domain.notices.subjects import WatchedEndpoint
-from relay.domain.notices.summary import ProblemSummary, summarize
+from relay.domain.notices.summary import OpenProblem, ProblemSummary, summarize
 from relay.store.db.database import Database
 from relay.store.notices.channels import ChannelChecks
 from relay.store.notices.problems import ProblemStore
@@ -54,6 +54,17 @@ class ProblemReader:
         rows = await self._find_subjects(tenant, kind)
         own = await self._read_own(tenant, kind, [row for row in rows if not row["is_customer"]])
         return replace(own, of_customers=await self._read_customers([row for row in rows if row["is_customer"]]))
+
+    async def read_source(self, tenant: str, source_id: UUID) -> list[OpenProblem]:
+        """Return the problems of one source and its keys. Raises `StoreUnavailable`."""
+        watched = (await ProblemStore(self._database).watch({tenant: [source_id]}))[tenant]
+        now = await self._database.fetch_value("read_transaction_time")
+        reference = ids.write(ids.SOURCE, source_id)
+        return [
+            problem
+            for problem in summarize([watched], now, is_complete=True).problems
+            if problem.subject_id == reference or (problem.producer and problem.producer.source_id == source_id)
+        ]
 
     async def _read_own(self, tenant: str | None, kind: str | None, rows: Sequence[asyncpg.Record]) -> ProblemSummary:
         unnotified = await self._find_unnotified(tenant) if kind in (None, TenantKind.ORGANIZATION) else {}

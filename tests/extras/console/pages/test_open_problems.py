@@ -243,6 +243,24 @@ async def test_a_failed_check_is_not_shown_as_healthy(relay, browser, monkeypatc
         assert levels(findings)["problems"] == "warning"
 
 
+async def test_the_overview_links_to_the_page_that_shows_a_locked_out_source(relay, browser):
+    source, other = await create_source(relay, auth=["hmac"]), await create_source(relay, "other", auth=["hmac"])
+    assert [await publish(relay, signed_with="old") for _ in range(5)] == [401] * 5
+    await relay.producers.flush()
+    path = f"/console/settings/sources/{source['id']}"
+    assert path in (await browser.get("/console/")).values("href")
+    assert (await browser.get(path)).values("data-problem") == ["auth_failed"]
+    assert (await browser.get(f"/console/settings/sources/{other['id']}")).values("data-problem") == []
+
+
+async def test_deleting_a_source_names_its_keys(relay, browser):
+    source = await create_source(relay, auth=["bearer"])
+    keys = [await relay.credentials.key("ingest", source="billing") for _ in range(2)]
+    page = await browser.get(f"/console/settings/sources/{source['id']}")
+    (stake,) = re.findall(r'data-stake="revoked_keys">(.*?)</p>', page.markup)
+    assert all(key.name in stake for key in keys)
+
+
 async def test_a_sources_test_at_a_paused_endpoint_is_no_backlog(relay):
     source = await create_source(relay, **source_fields("github"))
     endpoint = await relay.create(source=source["name"])
