@@ -498,6 +498,7 @@ def test_only_services_compute_stakes():
     users = {
         path.relative_to(SOURCE)
         for path in SOURCE.rglob("*.py")
-        if re.search(r"\bat_stake\b|\bStake\(", path.read_text())
+        if re.search(r"\bat_stake\b|\bStake\(|import lockouts|wording\.lockouts import", path.read_text())
     }
-    assert {path.as_posix() for path in users if "services" not in path.parts} == {"wording/stakes.py"}
+    outside_services = {path.as_posix() for path in users if "services" not in path.parts}
+    assert outside_services == {"wording/stakes.py", "wording/lockouts.py"}
