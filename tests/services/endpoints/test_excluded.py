@@ -94,6 +94,23 @@ async def test_every_part_of_a_subscription_excludes(harness, narrowing):
     assert await states(harness) == ["canceled"]
 
 
+async def test_count_that_stops_early_says_what_it_checked(harness, monkeypatch):
+    monkeypatch.setattr(excluded, "PAGE_SIZE", 3)
+    monkeypatch.setattr(excluded, "MAX_COUNTED_PAGES", 1)
+    path = await create(harness, event_types=["invoice.*", "user.*"])
+    await harness.post_batch(4, "invoice.paid")
+
+    async def stakes(**body):
+        return (await harness.send("POST", f"{path}/preview", body)).json()["stakes"]
+
+    assert await stakes(event_types=["invoice.*", "user.*", "refund.*"]) == []
+    for event_types, count in ((["invoice.*"], 0), (["user.*"], 3)):
+        (stake,) = await stakes(event_types=event_types)
+        assert (stake["code"], stake["count"], stake["is_exact"]) == ("excluded", count, False)
+        assert "oldest 3 " in stake["text"]
+        assert "0 or more" not in stake["text"]
+
+
 async def interrupt(harness, monkeypatch, path):
     """Save a cancellation of two pages, whose request then fails."""
     monkeypatch.setattr(excluded, "PAGE_SIZE", 2)

@@ -1,7 +1,7 @@
 """Work out what a change does to each of an endpoint's undelivered events."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from uuid import UUID
 
 from relay.domain.auth.portal import PortalQuota
@@ -50,7 +50,7 @@ async def read_fates(
 ) -> Fates:
     """Give each event the first fate that it would meet under `config`. Read only what this change needs."""
     store, old = ctx.deps.store(AffectedDeliveries), endpoint.config
-    rule = rule_of(endpoint, config) if cancels or changes_subscription(old, config) else None
+    rule = rule_of(endpoint, config) if cancels or _may_exclude(old, config) else None
     starts_replacing = config.latest_only and not old.latest_only
     old_script = new_script = None
     if config.transformation != old.transformation:
@@ -83,7 +83,17 @@ async def read_fates(
         failing, has_tried_all = await trial.find_unsent(endpoint, config, tally.remaining(pending))
         unsent = tally.take(failing, is_exact=has_tried_all)
     waiting, dead = canceled or (_take_excluded(tally, excluded) if rule else (NONE, NONE))
-    return Fates(from_other_sources, waiting, dead, skipped, too_old, replaced, unsent)
+    checked = None if is_complete else len(found)
+    return Fates(from_other_sources, waiting, dead, skipped, too_old, replaced, unsent, checked)
+
+
+def _may_exclude(old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether the subscription changes in any way other than by gaining types or wildcard sources."""
+    if set(old.event_types) <= set(new.event_types):
+        new = replace(new, event_types=old.event_types)
+    if set(old.wildcard_sources) <= set(new.wildcard_sources):
+        new = replace(new, wildcard_sources=old.wildcard_sources)
+    return changes_subscription(old, new)
 
 
 def _take_excluded(tally: _Tally, excluded: Sequence[Examined]) -> tuple[Count, Count]:
