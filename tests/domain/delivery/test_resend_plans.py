@@ -44,6 +44,17 @@ def test_start_after_a_change(facts, start):
     assert start_after_change(history(**facts)) == at(start)
 
 
+@pytest.mark.parametrize(("days", "start"), [(6, 5), (8, None)])
+def test_check_repeats_the_offer_for_seven_days(days, start):
+    edited = history(subscribed_at=9, dismissed_until=5, **RESUMED)
+    assert start_after_change(edited, checked_at=at(days * 24 * 60)) == at(start)
+
+
+@pytest.mark.parametrize(("source_created_at", "start"), [(-60, -60), (-25 * 60, 0), (5, 0)])
+def test_offer_to_a_new_sources_handler_starts_with_the_source(source_created_at, start):
+    assert start_after_change(history(subscribed_at=9, changed_at=9, source_created_at=source_created_at)) == at(start)
+
+
 @pytest.mark.parametrize(("queued", "start"), [(None, 0), (2, 4), (6, 9)])
 def test_offer_starts_when_the_endpoint_left_the_last_channels_that_got_events(queued, start):
     changed = replace(history(subscribed_at=9, changed_at=9, queued_at=queued), channel_changes=(at(9), at(4)))

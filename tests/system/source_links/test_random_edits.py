@@ -131,6 +131,7 @@ class Editor:
     def change_secret(self):
         source = self.source()
         source.secret = vendor_secret(PROVIDERS[source.name], next(self.numbers))
+        source.has_had_handler = True  # A first handler is only offered the replaced secret's events.
         self.edit("update", "sources", source, secret=source.secret)
 
     def add_endpoint(self):

@@ -10,6 +10,7 @@ from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.options import check_key, check_secret, find_provider, parse_options
 from relay.services.auth.changes import apply_change, apply_source_change
 from relay.services.context import Context
+from relay.services.endpoints.source_links.earlier_events import note_new_secret
 from relay.services.parsing import invalid_field
 from relay.services.sources.models import SourceChange, SourceNew
 from relay.services.sources.new_secrets import choose_overlap
@@ -37,6 +38,8 @@ async def create(ctx: Context, tenant: str, vendor: VendorSecret, new: SourceNew
 async def change(
     ctx: Context, source_id: UUID, body: SourceChange, secret: Secret | None, secret_version: str | None
 ) -> SourceRow:
+    if secret is not None:
+        await note_new_secret(ctx, source_id, secret)
     return await apply_source_change(
         ctx,
         source_id,
@@ -65,6 +68,7 @@ async def read_new_secret(ctx: Context, source: SourceRow, given: SecretStr | No
 async def rotate(
     ctx: Context, source_id: UUID, secret: Secret, overlap: float, secret_version: str | None
 ) -> SourceRow:
+    await note_new_secret(ctx, source_id, secret)
     return await apply_source_change(
         ctx,
         source_id,

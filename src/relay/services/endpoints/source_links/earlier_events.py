@@ -1,21 +1,21 @@
 """Give an endpoint the events that its vendor source received before it. The vendor does not send them again.
 
 A new source's first handler gets them unasked. Any other endpoint is only offered them, because they may have been
-processed already.
+processed already. So is an ordered handler, because a replay runs beside its new events.
 """
 
-from datetime import timedelta
 from uuid import UUID
 
 from relay.domain import ids
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.left_behind import NEW_SOURCE_AGE
 from relay.domain.delivery.replay import ReplayMode, ReplaySpec
-from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig, Ordering
 from relay.domain.warnings import AnyWarning, CodedWarning, WarningCode
 from relay.services.context import Context, store_errors
-from relay.services.left_behind import quoted_command
+from relay.services.left_behind import find_earlier_events, find_vendor_source, quoted_command
 from relay.services.parsing import parse_body
 from relay.services.receipts.service import ReceiptQuery, list_receipts
-from relay.store.auth.credentials import NoSuchSource
 from relay.store.jobs.history import TooManyJobs
 from relay.store.maintenance.clock import end_of_history
 from relay.store.replays.jobs import ReplayStore
@@ -23,8 +23,7 @@ from relay.store.sources.source_rows import SourceRow
 from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 from relay.web.errors import ProblemError
-
-NEW_SOURCE_AGE = timedelta(days=1)
+from relay.wording.left_behind import OVERTAKEN
 
 
 def awaits_first_handler(ctx: Context, source: SourceRow) -> bool:
@@ -36,9 +35,10 @@ async def send_earlier_events(
     ctx: Context, endpoint_id: UUID, config: EndpointConfig, *, sends: bool = True, offers: bool = True
 ) -> list[AnyWarning]:
     """Send or offer the earlier events, and return a warning that says which. Call this once the link is committed."""
+    is_ordered = config.ordering is not Ordering.NONE
     try:
         with store_errors():
-            source = await _find_vendor_source(ctx, config.source)
+            source = await find_vendor_source(ctx, ctx.tenant, config.source)
             if source is None:
                 return []
             is_handler = DRIVERS[config.transport].is_webhook
@@ -46,16 +46,22 @@ async def send_earlier_events(
             since = timestamps.write(source.created_at)
             if not await may_have_events(ctx, source, since):
                 return []
-            if is_first and sends:
+            earlier = await find_earlier_events(ctx, endpoint_id, source)
+            if earlier and is_first and sends and not is_ordered:
                 await _start_replay(ctx, endpoint_id, source)
                 text = f"Relay is sending this first handler the events that {source.name} has already received."
+                if not earlier.count:  # The search stopped early.
+                    text = f"Relay is searching the earlier events of {source.name} for any that this handler needs."
                 return [CodedWarning(WarningCode.RESULT, text)]
-    except NoSuchSource:  # It has just been deleted.
-        return []
     except ProblemError, TooManyJobs:  # The endpoint is saved, so the request must not report a failure.
         return [f"Relay could not check for earlier events of {config.source}. {_remedy(ctx, endpoint_id, '1d')}"]
-    offer = f"This endpoint does not get the earlier events of {source.name}. {_remedy(ctx, endpoint_id, since)}"
-    return [offer] if offers else []
+    if not offers:
+        return []
+    facts = f"This endpoint does not get the earlier events of {source.name}."
+    if earlier is None:
+        facts += " None of them matches its subscription, so correct that first if it needs them."
+    offer = f"{facts} {_remedy(ctx, endpoint_id, since)}"
+    return [f"{offer} {OVERTAKEN}" if is_ordered else offer]
 
 
 async def may_have_events(ctx: Context, source: SourceRow, since: str) -> bool:
@@ -66,10 +72,13 @@ async def may_have_events(ctx: Context, source: SourceRow, since: str) -> bool:
     return bool(page.data or page.next_cursor)
 
 
-async def _find_vendor_source(ctx: Context, name: str | None) -> SourceRow | None:
-    source_id = await ctx.sources.find_source_id(ctx.tenant, name) if name else None
-    source = await ctx.sources.source(ctx.tenant, source_id) if source_id else None
-    return source if source and source.vendor else None
+async def note_new_secret(ctx: Context, source_id: UUID, secret: Secret) -> None:
+    """Only offer a first handler the events that a replaced secret verified, because they may be a test account's."""
+    source = await ctx.sources.source(ctx.tenant, source_id)
+    is_replaced = source.vendor is not None and source.vendor.secret != secret
+    since = timestamps.write(source.created_at)
+    if is_replaced and awaits_first_handler(ctx, source) and await may_have_events(ctx, source, since):
+        await ctx.sources.note_handler(source)
 
 
 async def _start_replay(ctx: Context, endpoint_id: UUID, source: SourceRow) -> None:
