@@ -78,3 +78,23 @@ async def test_revoking_in_a_corrected_rotation_says_that_the_earlier_secret_end
         await page.locator("[name=revoke]").set_checked(revokes)
         await expect(page.locator(".if-revoked")).to_be_visible(visible=revokes)
         await expect(page.locator("[data-stake=corrected]")).to_be_visible(visible=not revokes)
+
+
+async def test_a_source_that_keeps_rejecting_can_be_deleted(visitor, tenant, device):
+    source = tenant.call("POST", "/v1/sources", {"name": "code", "provider": "github", "secret": "right"})
+
+    async def reject(number):
+        headers = {"x-hub-signature-256": "sha256=" + "0" * 64, "x-github-event": "push", "x-github-delivery": number}
+        async with httpx.AsyncClient() as client:
+            assert (await client.post(source["ingest_url"], json={"n": number}, headers=headers)).status_code == 401
+
+    monitor, page = await visitor.open_page(f"/console/settings/sources/{source['id']}", device, key=tenant.admin)
+    await page.locator("details.confirm summary", has_text="Delete").click()
+    await reject("1")
+    with monitor.expecting("422"):
+        await page.get_by_role("button", name="Delete code").click()
+        await expect_stakes(page, "destroyed")
+    await reject("2")
+    await page.get_by_role("button", name="Delete, including later requests").click()
+    await expect(page.get_by_text("Source deleted.")).to_be_visible()
+    assert tenant.call("GET", "/v1/sources")["data"] == []
