@@ -7,7 +7,7 @@ instead, and without the last HTTP chunk, which clients report as an incomplete 
 import asyncio
 import codecs
 import logging
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Sequence
 from dataclasses import dataclass, replace
 
 from starlette.responses import Response
@@ -25,12 +25,13 @@ INCOMPLETE = b"ERROR: This file is incomplete. Download it again.\n"
 
 @dataclass(frozen=True, slots=True)
 class Download:
-    """A text file that consists of `head` and the chunks of `rest`."""
+    """A text file that consists of `head` and the chunks of `rest`. Its `warnings` are ASCII, and become headers."""
 
     name: str
     media_type: str
     head: bytes
     rest: AsyncGenerator[bytes]
+    warnings: Sequence[str] = ()
 
     def for_spreadsheets(self) -> Download:
         """Start a CSV file with a byte order mark, without which Excel does not read it as UTF-8."""
@@ -53,6 +54,8 @@ class DownloadResponse(Response):
                 "x-accel-buffering": "no",
             }
         )
+        for warning in download.warnings:
+            self.headers.append("Relay-Warning", warning)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         disconnected = asyncio.create_task(_until_disconnected(receive))

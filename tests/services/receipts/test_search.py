@@ -59,7 +59,7 @@ async def test_search_has_no_default_range(harness):
     page = (await harness.get(f"/v1/receipts?search=needle&until={until}")).json()
     (receipt,) = page.pop("data")
     assert receipt["match"] == {"field": "payload", "before": "a ", "text": "Needle", "after": " here", "whole": True}
-    assert page == {"next_cursor": None, "searched_to": None, "incomplete": False}
+    assert page == {"next_cursor": None, "searched_to": None, "incomplete": False, "warnings": []}
     assert await found(harness, search="needle", since=until) == set()
     assert await found(harness, search="needle", until="0001-01-01") == set()
 

@@ -10,6 +10,7 @@ from relay.services.endpoints.models import Patterns
 from relay.services.fields import EXAMPLE_REPLAY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+from relay.services.retention import WARNINGS_HELP
 from relay.web import timestamps
 
 LISTED = "listed"
@@ -73,9 +74,10 @@ class ReplayShown(ResponseModel):
     last_error: str | None = Field(
         description="Why the last step failed, if it did. Relay keeps trying.", examples=[None]
     )
+    warnings: list[str] = Field(default=[], description=WARNINGS_HELP, examples=[[]])
 
     @classmethod
-    def of(cls, replay: Replay) -> ReplayShown:
+    def of(cls, replay: Replay, warnings: list[str]) -> ReplayShown:
         spec = replay.spec
         return cls(
             id=ids.write(ids.REPLAY, replay.id),
@@ -95,6 +97,7 @@ class ReplayShown(ResponseModel):
             created_at=timestamps.write(replay.created_at),
             finished_at=timestamps.write_optional(replay.finished_at),
             last_error=None if replay.finished_at else replay.last_error,
+            warnings=warnings,
         )
 
 

@@ -11,9 +11,11 @@ from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
+from relay.services.retention import warn_of_period
 from relay.store.endpoints.config import NEWEST
 from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.store.maintenance.clock import end_of_history
+from relay.store.maintenance.horizon import Horizon, read_horizon
 from relay.store.replays.jobs import ReplayStore
 from relay.web import paging
 from relay.web.errors import ErrorCode, reject
@@ -32,6 +34,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     # Limit both times to the range in which events can exist.
     since, until = (min(max(time, ids.EPOCH), end) for time in (new.since, new.until or end))
     spec = ReplaySpec(new.mode, since, until, types, new.dry_run, new.as_listed)
+    horizon = await read_horizon(ctx.deps.database)
     try:
         replay = await ctx.deps.store(ReplayStore).create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
     except TooManyJobs:
@@ -39,7 +42,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
         raise reject(ErrorCode.LIMIT_REACHED, detail) from None
     if replay is None:
         raise not_found("endpoint")
-    return ReplayShown.of(replay)
+    return _shown(replay, horizon)
 
 
 @query(portal=True)
@@ -49,20 +52,25 @@ async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> Re
     before = NEWEST if params.cursor is None else paginator.read_cursor(params.cursor)
     rows = await ctx.deps.store(ReplayStore).list(ctx.tenant, endpoint_id, before=before, limit=params.limit + 1)
     replays, cursor = paginator.page(rows, params.limit, lambda replay: replay.id)
-    return ReplayPage(data=[ReplayShown.of(replay) for replay in replays], next_cursor=cursor)
+    horizon = await read_horizon(ctx.deps.database)
+    return ReplayPage(data=[_shown(replay, horizon) for replay in replays], next_cursor=cursor)
 
 
 @query(portal=True)
 async def get_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
-    return _shown(await ctx.deps.store(ReplayStore).get(ctx.tenant, replay_id))
+    horizon = await read_horizon(ctx.deps.database)
+    return _shown(await ctx.deps.store(ReplayStore).get(ctx.tenant, replay_id), horizon)
 
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True, on_full_disk=True)
 async def cancel_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
-    return _shown(await ctx.deps.store(ReplayStore).cancel(ctx.tenant, replay_id, ctx.author))
+    horizon = await read_horizon(ctx.deps.database)
+    return _shown(await ctx.deps.store(ReplayStore).cancel(ctx.tenant, replay_id, ctx.author), horizon)
 
 
-def _shown(replay: Replay | None) -> ReplayShown:
+def _shown(replay: Replay | None, horizon: Horizon) -> ReplayShown:
     if replay is None:
         raise not_found("replay")
-    return ReplayShown.of(replay)
+    spec = replay.spec
+    has_no_start = spec.mode is ReplayMode.FAILED and spec.since == ids.EPOCH  # As in `mode_fields`.
+    return ReplayShown.of(replay, [] if has_no_start else warn_of_period(horizon, "events", spec.since))

@@ -152,10 +152,8 @@ async def receipt_scan(
         scan = _narrowed(scan, connection, "from_source_among", filters.source)
     if filters.failed:
         scan = _narrowed(scan, connection, "in_states_among", endpoints, FAILED_STATES)
-    if filters.waiting:
-        scan = _narrowed(
-            scan, connection, "in_states_among", endpoints, [DeliveryState.PENDING, DeliveryState.RETRYING]
-        )
+    if filters.delivery_states:
+        scan = _narrowed(scan, connection, "in_states_among", endpoints, filters.delivery_states)
     if filters.delivery_state is not None:
         scan = _narrowed(scan, connection, "in_states_among", endpoints, [filters.delivery_state])
     if filters.progress is not None:

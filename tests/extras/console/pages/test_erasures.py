@@ -189,3 +189,20 @@ async def test_erasure_lists_no_event_beyond_its_readers_reach(harness, browser)
     await harness.relay.sql("update erasures set covers = '*'")  # As if an operator had started it.
     page = await browser.get(url)
     assert (page.values("data-status"), page.values("data-awaited")) == (["running"], [])
+
+
+async def test_organization_sees_only_its_own_customers_waiting_erasures(harness, browser):
+    erasures = []
+    for tenant in ("acct_other", "acct_org"):
+        organization = await create_organization(harness.relay, tenant)
+        organization.act_in("ada")
+        await harness.relay.create(delay_seconds=3600)
+        await harness.relay.post_event(Relay_Subject="ada")
+        erasures.append((await harness.relay.send("POST", "/v1/erasures", {"subject": "ada"})).json()["id"])
+    await browser.sign_in(organization.secret)
+    for path in ("/console/", "/console/erasures"):
+        page = await browser.get(path)
+        assert page.values("data-running-erasure") == erasures[1:]
+        (link,) = [href for href in page.values("href") if erasures[1] in href]
+        assert (await browser.get(link)).values("data-status") == ["running"]
+    assert (await browser.get("/console/erasures?tenant=bob")).values("data-running-erasure") == []

@@ -1,5 +1,7 @@
 """Show the export form, and stream the file."""
 
+from collections.abc import Sequence
+
 from starlette.responses import Response
 
 from relay.extras.portal.pages.deliveries.routes import endpoint_urls
@@ -17,16 +19,23 @@ async def export(visit: Visit) -> Response:
         return await _form(visit)
     try:
         params = parse_filter(ExportQuery, {name: visit.query(name) for name in _FIELDS})
-        return DownloadResponse((await export_attempts(visit.client, params)).for_spreadsheets())
+        download = await export_attempts(visit.client, params)
     except ProblemError as rejection:
         if rejection.problem.code is not ErrorCode.BAD_FILTER:
             raise
         return await _form(visit, {"until": "Check the dates. The end of the period must be after its start."})
+    if download.warnings and not visit.query("warned"):
+        await download.rest.aclose()
+        form = await _form(visit, warnings=download.warnings)
+        form.status_code = 422  # The page's script would save a successful response as the file.
+        return form
+    return DownloadResponse(download.for_spreadsheets())
 
 
-async def _form(visit: Visit, errors: dict[str, str] | None = None) -> Response:
+async def _form(visit: Visit, errors: dict[str, str] | None = None, warnings: Sequence[str] = ()) -> Response:
     values = {name: visit.query(name) or "" for name in _FIELDS}
-    return visit.render("export/form.html", errors, values=values, urls=await endpoint_urls(visit))
+    urls = await endpoint_urls(visit)
+    return visit.render("export/form.html", errors, values=values, urls=urls, retention_warnings=warnings)
 
 
 routes = [page("GET", "/export", export)]
