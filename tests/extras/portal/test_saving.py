@@ -89,8 +89,9 @@ async def test_test_events_are_not_recent_events(harness, organization, ada):
         assert (await harness.send("POST", f"{path_of(ada)}/test", body)).status == 202
     tested = await harness.send("POST", f"{path_of(ada)}/filter/test", {"filter": {}})
     assert tested.json()["examined"] == 0
-    assert (await submit(ada, EDIT, filter=SHALLOW)).location
-    assert (await submit(ada, NEW, url=URL, event_types="order.returned", filter=SHALLOW)).location
+    assert (await submit(ada, EDIT, filter='{"data": {"total": 1}}')).location
+    page = await submit(ada, NEW, url=URL, event_types="order.returned", filter=SHALLOW)
+    assert "examples" in page.texts('data-stake="unreached"')[0]
 
 
 async def test_question_shows_no_secret(organization, ada):
@@ -112,7 +113,15 @@ async def test_type_outside_the_catalog_is_questioned_before_any_event(harness, 
     token = (await new_session(organization, "bob"))["token"]
     bob = Customer(create_portal(harness.api.state.deps), token, {})
     assert asks(await submit(bob, NEW, url=URL, event_types="invoice.payed"))
-    assert (await submit(bob, NEW, url=URL, event_types="invoice.paid")).location
+    assert asks(await submit(bob, NEW, url=URL, event_types="invoce.*"))
+    assert (await submit(bob, NEW, url=URL, event_types="invoice.paid invoice.* *.paid")).location
+
+
+async def test_clearing_the_last_type_asks_before_it_subscribes_to_all(harness, ada):
+    page = await submit(ada, EDIT, event_types="")
+    assert page.values("data-stake") == ["all_types"]
+    assert (await submit(ada, EDIT, event_types="", **answer_to(page))).location
+    assert (await harness.send("GET", path_of(ada))).json()["event_types"] == ["*"]
 
 
 async def test_same_url_is_added_again_only_anyway(harness, ada):
@@ -158,3 +167,14 @@ async def test_wrong_chat_url_is_an_error_of_its_field(organization, ada, url):
 async def test_same_url_with_other_types_is_added_at_once(ada):
     await submit(ada, NEW, url=URL, event_types="order.paid")
     assert (await submit(ada, NEW, url=URL, event_types="order.sent")).location
+
+
+async def test_choice_does_not_promise_to_send_missing_events(harness, ada):
+    await harness.sql(
+        "update deliveries set status = 'dead', dead_at = now(), dead_reason = 'exhausted' where status = 'pending'"
+    )
+    await harness.send("POST", "/v1/events", {"type": "order.paid", "data": {}})
+    form = (await ada.open("GET", EDIT)).form("channels") | {"event_types": "refund.paid"}
+    page = await ada.open("POST", EDIT, **form)
+    assert {"excluded", "excluded_dead"} <= set(page.values("data-stake"))
+    assert "keep the missing ones for a resend or a recovery" in page.text

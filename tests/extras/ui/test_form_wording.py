@@ -104,6 +104,7 @@ def test_messages_put_fields_in_backticks():
     ("advice", "expected"),
     [
         ("pass the token as `secret` (--secret-file)", "pass the token as “Secret”"),
+        ("Raise `retry.window_seconds`.", "Raise “Retry window”."),
         ("Set the source's `ordering_key_from`.", "Set the source's “Ordering key from”."),
     ],
 )
@@ -117,3 +118,15 @@ def test_flash_message_has_counts_but_no_text_from_the_url():
     assert read_flash(messages, code) == "Saved. Canceled 500 or more events for this endpoint."
     assert read_flash(messages, "saved.call_us-5.canceled-now") == "Saved."
     assert read_flash(messages, "other.canceled-5") is None
+
+
+@pytest.mark.parametrize(
+    ("detail", "shown"),
+    [
+        ("a type is short", "A type is short."),
+        ("whsk_ is", "whsk_ is."),
+        ("use https://a.example/b", "Use https://a.example/b"),
+    ],
+)
+def test_fragment_becomes_a_sentence(detail, shown):
+    assert error_in_form_words(FieldError("/secret", detail)) == shown

@@ -7,6 +7,7 @@ far more than the rest of a page.
 from collections.abc import Collection
 from typing import NamedTuple
 
+from relay.domain.events.routing import subscribes
 from relay.services.catalog.event_types import read_visible_page
 from relay.services.catalog.examples import find_examples
 from relay.services.catalog.hiding import load_filter
@@ -69,3 +70,15 @@ async def list_example_choices(ctx: Context, channels: Collection[str], *, pages
         if cursor is None:
             break
     return ExampleChoices(list(offered), bool(channels) and None in offered.values(), is_complete=cursor is None)
+
+
+@query(portal=True)
+async def list_subscribed_examples(ctx: Context, patterns: Collection[str], channels: Collection[str]) -> list[object]:
+    """Return the examples of the types that the patterns select, or none if the catalog is longer than a page."""
+    rows, cursor = await read_visible_page(ctx, PageQuery(limit=MAX_LIMIT), channels)
+    if cursor is not None:
+        return []
+    selected = [row.in_channels(channels) for row in rows if subscribes(patterns, row.type, "")]
+    schema_filter = await load_filter(ctx, ctx.feature_flags)
+    examples = await find_examples(ctx, await schema_filter.rows(selected))
+    return [example for example in examples if example is not None]

@@ -202,13 +202,17 @@ limit $limit;
 -- index: tenants_search, tenants_pkey
 -- Search a tenant and its customers, or all tenants if the tenant is null. A search for ASCII text uses the C collation,
 -- whose `lower` is much faster. Short hexadecimal text such as "ada" occurs in generated IDs by chance, so it matches
--- only the start of an ID's part.
+-- only the start of an ID's part. A name also matches without its accents, which only a UTF8 database can remove.
 select found.* from (
     select t.id from tenants t
     where t.id > $after_tenant and t.removed_at is null and t.name <> ''
       and ($tenant::text is null or $tenant in (t.parent, t.id))
       and ($kind::text is null or t.kind = $kind)
-      and case when (select $search_text::text ~* '^[0-9a-f]{1,5}$')
+      and case when octet_length(t.name) > length(t.name) and getdatabaseencoding() = 'UTF8'
+                    and strpos(lower(regexp_replace(normalize(t.name, nfd), '[\u0300-\u036f]', '', 'g')),
+                               (select lower($search_text::text))) > 0
+               then 1
+               when (select $search_text::text ~* '^[0-9a-f]{1,5}$')
                then strpos(lower((t.name || ' ' || coalesce(t.uid, '')) collate "C"), (select lower($search_text)))
                     + strpos(t.id, (select '_' || lower($search_text)))
                when (select octet_length($search_text) = length($search_text))

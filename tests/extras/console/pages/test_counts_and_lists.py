@@ -135,3 +135,60 @@ async def test_dead_letters_offers_a_recovery_only_if_it_has_something_to_resend
     assert await is_offered() == [True, True]
     await harness.relay.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
     assert await is_offered() == [False, False]
+
+
+@pytest.mark.parametrize("stop", ["pause", "gone"])
+async def test_dead_letters_offers_no_recovery_that_would_leave_every_endpoint_alone(harness, admin, stop):
+    endpoint = await harness.relay.create(when_disabled="skip")
+    await harness.relay.post_event()
+    if stop == "gone":
+        await gone(harness.relay)
+        heading = (await admin.get(REDRIVE)).texts("data-counted")
+        assert heading == ["These dead letters cannot be resent now"]
+    else:
+        await dead_letter_pending(harness)
+        await harness.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    for path in (PATH, f"{PATH}?by=endpoint"):
+        assert "Recover…" not in (await admin.get(path)).markup
+
+
+async def test_inflow_is_not_a_link_to_a_list_of_another_size(harness, admin):
+    await harness.relay.post_event()
+    card = re.search(r'id="inflow".*?</dd>', (await admin.get("/console/")).markup, re.DOTALL)[0]
+    assert '<span class="big">' in card
+
+
+async def test_deleting_an_endpoint_counts_the_events_that_arrived_after_the_question(harness, admin):
+    url = f"/console/endpoints/{(await harness.relay.create())['id']}/remove"
+    await admin.get(url)
+    await harness.relay.post_batch(2)
+    assert "never get 2 events" in (await admin.get((await admin.post(url)).location)).text
+
+
+async def test_manual_ack_of_an_acknowledged_delivery_says_that_nothing_changed(harness, admin):
+    await harness.relay.create(name="ledger")
+    await harness.relay.post_event()
+    await succeed(harness.relay)
+    (row,) = await harness.relay.sql("select id, receipt_id from deliveries")
+    url = f"/console/receipts/{ids.write(ids.RECEIPT, row['receipt_id'])}/ack"
+    assert (await admin.post(url, {"delivery_id": str(row["id"])})).location.endswith("said=not_waiting")
+
+
+async def test_only_a_preset_says_that_its_attempts_can_rise(harness, admin):
+    for retry, rises in (({"preset": "patient"}, True), ({"max_attempts": 3}, False)):
+        endpoint = await harness.relay.create(name=f"rises-{rises}".lower(), retry=retry)
+        page = await admin.get(f"/console/endpoints/{endpoint['id']}/edit")
+        assert ("it rises" in page.text) == rises
+
+
+async def test_customer_is_found_without_accents(harness, organization):
+    await harness.relay.send("PATCH", f"/v1/tenants/{organization.customers['ada']}", {"name": "Zoë Müller & Söhne"})
+    for text, count in (("MULLER", 1), ("zoe+muller", 1), ("m%C3%BCller", 1), ("miller", 0)):
+        assert len((await harness.relay.send("GET", f"/v1/tenants?search={text}")).json()["data"]) == count, text
+
+
+@pytest.mark.parametrize(("field", "value"), [("type", "a b"), ("version", "1")])
+async def test_schema_name_error_is_beside_its_field(admin, field, value):
+    fields = {"type": "order.paid", "version": "v1", "schema": "{}", field: value}
+    page = await admin.post("/console/settings/schemas", fields)
+    assert re.findall(r'<input [^>]*name="(\w+)"[^>]*aria-invalid', page.markup) == [field]

@@ -238,7 +238,7 @@ async def test_removal_shows_backlog_and_removes_endpoint(harness: ConsoleHarnes
     (stake,) = (await browser.get(action_path(endpoint, "remove"))).texts('data-stake="failed"')
     assert stake.split()[0] == "2"
     page = await submit_action(browser, endpoint, "remove")
-    assert (page.status, page.location) == (303, f"{PATH}?said=endpoint_removed")
+    assert (page.status, page.location) == (303, f"{PATH}?said=endpoint_removed.never_sent-2")
     assert (await harness.relay.get(f"/v1/endpoints/{endpoint['id']}")).status == 404
 
 

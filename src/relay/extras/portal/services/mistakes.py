@@ -4,9 +4,15 @@ from collections.abc import Collection
 from typing import Any
 from uuid import UUID
 
+import msgspec
+
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.events.routing import subscribes
+from relay.domain.events.operational import RESERVED_PREFIX
+from relay.domain.events.routing import ALL, matching_patterns, subscribes
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.pattern import stored_filter
 from relay.domain.preview import TRIED_FIELDS
+from relay.services.catalog.choices import list_subscribed_examples
 from relay.services.catalog.versions import other_versions_types
 from relay.services.context import Context, query
 from relay.services.endpoints.duplicates import duplicate_warnings
@@ -20,6 +26,8 @@ from relay.wording.impact import unreached_findings
 from relay.wording.stakes import Stake
 
 _REPEATED_URL = "You already have an endpoint with this URL. An event that matches both would arrive twice."
+_ALL_TYPES = "This endpoint will get events of every type, including future ones. To get fewer, choose their types."
+_NO_EXAMPLES = "The filter matches none of the examples in the event catalog. Check its fields and values."
 _NO_EVENTS = "None of your recent events would reach this endpoint. Check its event types, channels and filter."
 
 
@@ -36,7 +44,9 @@ async def find_mistakes(
     current = None if endpoint_id is None else await load_endpoint(ctx, endpoint_id)
     prepared = await prepare_endpoint(ctx, current, body, TenantSnapshot(ctx), warns=False)
     stakes = [Stake("repeated_url", _REPEATED_URL)] if await duplicate_warnings(ctx, current, prepared.config) else []
-    warnings = await _warn_of_unreached(ctx, endpoint_id, body, catalog, is_narrowed=is_narrowed)
+    if current and ALL in prepared.config.event_types and ALL not in current.config.event_types:
+        stakes.append(Stake("all_types", _ALL_TYPES))
+    warnings = await _warn_of_unreached(ctx, endpoint_id, body, prepared.config, catalog, is_narrowed=is_narrowed)
     if body.model_fields_set & {"event_types", "channels"}:
         warnings += await _warn_of_other_versions(ctx, prepared.config)
     if warnings:
@@ -57,6 +67,7 @@ async def _warn_of_unreached(
     ctx: Context,
     endpoint_id: UUID | None,
     body: EndpointNew | EndpointChange,
+    config: EndpointConfig,
     catalog: Collection[str],
     *,
     is_narrowed: bool,
@@ -81,10 +92,30 @@ async def _warn_of_unreached(
         of_its_types = [each for each in impact.examples if subscribes(body.event_types or ["*"], each.type, "")]
         examples = of_its_types if is_narrowed else impact.examples
         warnings = [_NO_EVENTS, *(f"For example, {each.type}: {each.reason}" for each in examples[:1])]
-    unlisted = [pattern for pattern in body.event_types or () if "*" not in pattern and pattern not in catalog]
-    if not impact.checked and catalog and unlisted:
-        warnings.append(f"The catalog does not list {', '.join(unlisted[:5])}. Check the spelling.")
+    if not impact.checked:  # Without events, only the catalog can show a mistake.
+        warnings += _warn_of_unlisted(body.event_types or (), catalog)
+        if body.filter:
+            warnings += await _warn_of_unmatched_examples(ctx, config)
     if isinstance(body, EndpointChange):
         shown: Any = impact.model_dump(mode="json", by_alias=True)
         warnings += [finding.sentence for finding in unreached_findings(shown)]
     return warnings
+
+
+def _warn_of_unlisted(patterns: Collection[str], catalog: Collection[str]) -> list[str]:
+    listed = {pattern for event_type in catalog for pattern in matching_patterns(event_type)}
+    unlisted = [pattern for pattern in patterns if pattern not in listed and not pattern.startswith(RESERVED_PREFIX)]
+    return [f"The catalog does not list {', '.join(unlisted[:5])}. Check the spelling."] if catalog and unlisted else []
+
+
+async def _warn_of_unmatched_examples(ctx: Context, config: EndpointConfig) -> list[str]:
+    """Try the filter's conditions on the payload. An example has no ID, time or source for the others to test."""
+    if not config.filter or "data" not in config.filter:
+        return []
+    condition = stored_filter({"data": config.filter["data"]})
+    examples = await list_subscribed_examples(ctx.client, config.event_types, config.channels)
+    for example in examples:
+        if condition.matches(FilterInput("", "", "", ctx.deps.runtime.now(), msgspec.json.encode(example))):
+            return []
+        await ctx.deps.runtime.sleep(0)  # A filter can be slow, so let other tasks run.
+    return [_NO_EXAMPLES] if examples else []
