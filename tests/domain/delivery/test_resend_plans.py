@@ -50,8 +50,8 @@ def test_check_repeats_the_offer_for_seven_days(days, start):
     assert start_after_change(edited, checked_at=at(days * 24 * 60)) == at(start)
 
 
-@pytest.mark.parametrize(("source_created_at", "start"), [(-60, -60), (-25 * 60, 0), (5, 0)])
-def test_offer_to_a_new_sources_handler_starts_with_the_source(source_created_at, start):
+@pytest.mark.parametrize(("source_created_at", "start"), [(-60, -60), (-25 * 60, -25 * 60), (5, 0)])
+def test_offer_to_a_first_handler_starts_with_the_source(source_created_at, start):
     assert start_after_change(history(subscribed_at=9, changed_at=9, source_created_at=source_created_at)) == at(start)
 
 

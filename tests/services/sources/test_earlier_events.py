@@ -104,3 +104,32 @@ async def test_unused_or_repeated_secret_changes_nothing(harness, source):
     handler, warnings = await add_handler(harness)
     assert SENDING in warnings
     assert list(await pending(harness, handler)) == [receipt]
+
+
+@pytest.mark.parametrize("is_replacement", [False, True])
+async def test_later_handler_is_not_offered_the_first_ones_events(harness, source, earlier, is_replacement):
+    first, _ = await add_handler(harness)
+    if is_replacement:
+        assert (await harness.send("DELETE", f"/v1/endpoints/{first['id']}")).status < 300
+    later = await harness.create(name="later", url=f"{URL}/later", source="code", event_types=["push"])
+    await tick(harness)
+    missed = await post(harness, source, github_secret=SECRET)
+
+    offer = " ".join((await change(harness, later, event_types=["github.push"])).json()["warnings"])
+
+    await accept(harness, later, offer)
+    assert list(await pending(harness, later)) == [missed]
+    assert await check(harness, later) == ""
+
+
+async def test_corrected_first_handler_of_an_older_source_is_offered_them(harness, earlier):
+    await harness.sql("update sources set created_at = created_at - interval '3 days'")
+    handler, _ = await add_handler(harness, event_types=["push"])
+    await harness.create(name="later", url=f"{URL}/later", source="code")
+
+    offer = " ".join((await change(harness, handler, event_types=["github.push"])).json()["warnings"])
+
+    assert await pending(harness, handler) == {}
+    assert await check(harness, handler) in offer
+    await accept(harness, handler, offer)
+    assert (await pending(harness, handler)).keys() == earlier

@@ -4,11 +4,11 @@ A new source's first handler gets them unasked. Any other endpoint is only offer
 processed already. So is an ordered handler, because a replay runs beside its new events.
 """
 
+from datetime import timedelta
 from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.left_behind import NEW_SOURCE_AGE
 from relay.domain.delivery.replay import ReplayMode, ReplaySpec
 from relay.domain.endpoints.config import EndpointConfig, Ordering
 from relay.domain.warnings import AnyWarning, CodedWarning, WarningCode
@@ -24,6 +24,8 @@ from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 from relay.web.errors import ProblemError
 from relay.wording.left_behind import OVERTAKEN
+
+NEW_SOURCE_AGE = timedelta(days=1)
 
 
 def awaits_first_handler(ctx: Context, source: SourceRow) -> bool:
