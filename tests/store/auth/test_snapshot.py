@@ -1,6 +1,7 @@
 """Gateways load credentials, partitions and schemas once, then apply changes. The result equals a full load."""
 
 import json
+import math
 import os
 from contextlib import asynccontextmanager
 
@@ -287,3 +288,18 @@ async def test_a_change_reads_few_rows_however_many_exist(harness, admin):
     )
     assert 0 < await cost_of_a_change() < 100
     assert len((await reader.read()).tenants) == 501
+
+
+async def test_a_running_reader_drops_a_revoked_key_after_its_week(harness, admin):
+    await admin.key("operator")
+    await admin.source("bearer", name="billing")
+    keys = [await admin.key("ingest", source="billing") for _ in range(3)]
+    now = 0.0
+    reader = CredentialReader(harness.database, VAULT, monotonic=lambda: now)
+    await reader.read()
+    for day, key in zip((0, 2, 8), keys, strict=True):
+        now = day * 86_400.0
+        await admin.revoke(key)
+        credentials = await reader.read()
+    assert set(credentials.outdated_revoked_keys(math.inf)) == {hash_secret(key.secret) for key in keys[1:]}
+    assert not any(accepts(credentials, key) for key in keys)
