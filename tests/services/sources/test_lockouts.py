@@ -121,6 +121,21 @@ async def test_only_the_last_week_counts(harness, producer, days, asks):
         assert bool(await producer.asks(field, ASKS[field][0])) == asks, field
 
 
+@pytest.mark.parametrize("source", ["relay:operations", "example:portal:test"])
+async def test_tests_and_notices_neither_count_nor_hide_a_producer(harness, producer, monkeypatch, source):
+    async def store_other_event():
+        receipt = ids.parse(ids.RECEIPT, (await producer.publish()).json()["receipt_id"])
+        await harness.sql("update journal set source = $1 where receipt_id = $2", source, receipt)
+
+    await store_other_event()
+    assert await producer.asks("uid", "eve") == []
+    await producer.publish()
+    await store_other_event()
+    assert await producer.asks("uid", "eve") == ["uid_changed"]
+    monkeypatch.setattr(tenant_stakes, "_NEWEST_EVENTS", 1)
+    assert await producer.asks("uid", "eve") == ["lockout_unchecked"]
+
+
 async def test_edits_that_keep_the_producer_working_do_not_ask(harness, producer):
     await producer.publish()
     await harness.post_event("user.created")  # Another producer's.
@@ -145,6 +160,16 @@ async def test_a_rare_type_is_found_behind_common_ones(producer, monkeypatch):
     await producer.publish("order.refunded")
     await producer.publish()
     assert await producer.asks("event_types", ["order.paid"]) == ["types_forbidden"]
+
+
+async def test_a_search_that_ends_early_asks_unless_the_edit_only_adds_types(producer, monkeypatch):
+    await producer.edit("event_types", ["order.*"])
+    await producer.publish("order.refunded")
+    await producer.publish()
+    monkeypatch.setattr(samples, "_SOURCE_SAMPLE", (1, 1, 0))
+    assert await producer.asks("event_types", ["order.paid"]) == ["lockout_unchecked"]
+    for wider in (["order.*", "user.*"], ["*"], None):
+        assert await producer.asks("event_types", wider) == []
 
 
 @pytest.mark.parametrize("field", ASKS)
@@ -178,3 +203,11 @@ async def test_a_revocation_names_the_last_use_and_portal_sessions(harness, prod
     stakes = {stake["code"]: stake["text"] for stake in reply.json()["stakes"]}
     assert "2026-03-04 05:06:07" in stakes["last_used"]
     assert ("portal_sessions" in stakes) == opens_portals
+
+
+async def test_revoking_a_revoked_or_foreign_key_returns_404(harness, producer):
+    key = (await harness.send("POST", "/v1/keys", {"name": "shop", "scopes": ["ingest"]})).json()
+    await create_organization(harness, "acct_other", ())
+    assert (await harness.send("DELETE", f"/v1/keys/{key['id']}")).status == 404
+    producer.organization.act_in()
+    assert [(await harness.send("DELETE", f"/v1/keys/{key['id']}")).status for _ in range(2)] == [204, 404]

@@ -3,7 +3,9 @@
 from dataclasses import replace
 from uuid import UUID
 
+from relay.domain import ids
 from relay.domain.auth.tenants import TenantConfig
+from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.transformations.script import Script
 from relay.services.context import Context
 from relay.services.endpoints.fates import SCRIPT_SECONDS, ScriptTrial
@@ -24,7 +26,7 @@ from relay.wording.stakes import NONE, Backlog, Count, DeleteCustomer, EditTenan
 
 _MAX_EVENTS = 10_000
 _MAX_CHATS = 100
-_NEWEST_EVENTS = 100  # More than one, because tests do not count.
+_NEWEST_EVENTS = 100  # More than one, because tests and Relay's own events do not count.
 
 
 async def change_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> list[Stake]:
@@ -56,11 +58,15 @@ async def _uid_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> lis
         return []
     samples = ctx.deps.store(StoredEvents).samples
     try:
-        events = await samples.describe([tenant.id], list(await samples.of_tenant(tenant.id, _NEWEST_EVENTS)))
+        receipts = list(await samples.of_tenant(tenant.id, _NEWEST_EVENTS))
+        events = await samples.describe([tenant.id], receipts)
     except StoreUnavailable:
         return [lockouts.UNCHECKED]
     since = ctx.deps.runtime.now() - lockouts.RECENT
-    return [lockouts.changing_uid(old_uid)] if any(event.received_at >= since for event in events) else []
+    if any(event.received_at >= since and event.source != OPERATIONAL_SOURCE for event in events):
+        return [lockouts.changing_uid(old_uid)]
+    covers_the_week = len(receipts) < _NEWEST_EVENTS or ids.time_of(receipts[-1]) < since
+    return [] if covers_the_week else [lockouts.UNCHECKED]
 
 
 async def strictness_stakes(ctx: Context, tenant: TenantRow, new: TenantConfig) -> list[Stake]:

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from relay.domain.auth.credentials import ORGANIZATION_SOURCE_PREFIX, SourceConfig
-from relay.domain.events.routing import matching_patterns
+from relay.domain.events.routing import ALL, matching_patterns
 from relay.services.context import Context
 from relay.services.sources.preparation import PreparedSource
 from relay.store.db.errors import StoreUnavailable
@@ -19,13 +19,14 @@ async def read_lockouts(ctx: Context, source: SourceRow | None, prepared: Prepar
     if source is None or not isinstance(new, SourceConfig):
         return []
     added = [method for method in new.auth if method not in source.auth]
-    may_exclude = new.event_types not in (None, source.event_types)
+    may_exclude = _may_exclude(source.event_types, new.event_types)
     if not (added or may_exclude):
         return []
     names = [source.name, ORGANIZATION_SOURCE_PREFIX + source.name]  # In a customer, it can have either name.
     since = ctx.deps.runtime.now() - lockouts.RECENT
+    samples = ctx.deps.store(StoredEvents).samples
     try:
-        published = await ctx.deps.store(StoredEvents).samples.types_of_source(source.tenant, names, since)
+        published, is_complete = await samples.types_of_source(source.tenant, names, since)
     except StoreUnavailable:
         return [lockouts.UNCHECKED]
     stakes = []
@@ -35,7 +36,15 @@ async def read_lockouts(ctx: Context, source: SourceRow | None, prepared: Prepar
     allowed = [event_type for event_type in published if _allows(source.event_types, event_type)]
     if excluded := [event_type for event_type in allowed if not _allows(new.event_types, event_type)]:
         stakes.append(lockouts.excluding_types(excluded))
+    if not stakes and not is_complete:
+        return [lockouts.UNCHECKED]
     return stakes
+
+
+def _may_exclude(old: Sequence[str] | None, new: Sequence[str] | None) -> bool:
+    if new is None or ALL in new:
+        return False
+    return old is None or not set(old) <= set(new)
 
 
 def _allows(patterns: Sequence[str] | None, event_type: str) -> bool:

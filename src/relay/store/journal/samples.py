@@ -48,10 +48,10 @@ class Samples:
         """Return event types by receipt."""
         return {row["id"]: row["type"] for row in await self._database.fetch("sample_of_source", tenant, source, limit)}
 
-    async def types_of_source(self, tenant: str, names: Sequence[str], since: datetime) -> list[str]:
-        """Return the types that a source has published since a time, to its tenant or that tenant's customers."""
-        rows = await self._database.fetch("recent_types_of_source", tenant, names, since, *_SOURCE_SAMPLE)
-        return [row["type"] for row in rows]
+    async def types_of_source(self, tenant: str, names: Sequence[str], since: datetime) -> tuple[list[str], bool]:
+        """Return the types that a source has published since a time, and whether the search was complete."""
+        (row,) = await self._database.fetch("recent_types_of_source", tenant, names, since, *_SOURCE_SAMPLE)
+        return row["types"], row["is_complete"]
 
     async def of_types(
         self, pairs: Sequence[tuple[str, str]], limit: int, before: datetime | None = None

@@ -39,8 +39,9 @@ order by j.receipt_id desc;
 -- name: recent_types_of_source
 -- parameters: tenant, source_names text[], since timestamptz, newest_events, max_keys, max_per_type
 -- index: journal_source, receipts_type, journal_pkey, tenants_pkey
--- Return the types that a source has published to a tenant or its customers, apart from tests. The list can be incomplete.
+-- Return the types that a source has published to a tenant or its customers, apart from tests.
 -- The source's newest events have its common types. For the rare ones, skip from key to key, as `stored_types` does.
+-- Other tenants count toward both limits, so the list is incomplete if both searches end early.
 with recursive kind as (
     (select type_key(r.tenant, r.type) as key, r.tenant, 1 as steps from receipts r
      order by type_key(r.tenant, r.type) limit 1)
@@ -51,7 +52,7 @@ with recursive kind as (
         where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
     ) n
     where k.steps < $max_keys::integer
-), sample as (
+), newest as materialized (
     select j.* from unnest($source_names::text[]) as s (name)
     cross join lateral (
         select j0.receipt_id, j0.tenant, j0.source, j0.type, j0.forwarded from journal j0
@@ -59,6 +60,8 @@ with recursive kind as (
                                                        and source_key(s.name, 'ffffffff-ffff-ffff-ffff-ffffffffffff')
         order by source_key(j0.source, j0.receipt_id) desc limit $newest_events
     ) j
+), sample as (
+    select * from newest
     union all
     select j.* from kind k
     cross join lateral (
@@ -74,10 +77,10 @@ with recursive kind as (
     select distinct s.tenant, s.type from sample s
     where s.source = any ($source_names) and s.receipt_id >= first_id_at($since) and not is_source_test(s.forwarded)
 )
-select p.type from published p
-where p.tenant = $tenant or (select t.parent from tenants t where t.id = p.tenant) = $tenant
-group by p.type
-order by p.type collate "C";
+select array(select p.type from published p
+             where p.tenant = $tenant or (select t.parent from tenants t where t.id = p.tenant) = $tenant
+             group by p.type order by p.type collate "C") as types,
+       (select count(*) from newest) < $newest_events or (select count(*) from kind) < $max_keys as is_complete;
 
 -- name: sample_of_endpoint
 -- parameters: endpoint, limit
