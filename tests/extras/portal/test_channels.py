@@ -134,6 +134,7 @@ async def test_customer_is_offered_only_its_versions_types(bob):
     for query, is_marked in (("", True), (f"?channel={NEW_CHANNEL}", False)):
         page = await bob.open("GET", f"{BASE}/event-types/refund.created{query}")
         assert ("other-version" in page.values("id")) is is_marked
+        assert "No example yet" not in page.text
 
 
 @pytest.mark.parametrize(("channel", "stakes"), [(OLD, ["unreached"]), (NEW_CHANNEL, [])])

@@ -171,3 +171,27 @@ async def test_recover_is_a_button_only_while_it_would_send_something(harness, o
     await harness.post_event()
     await exhaust(harness)
     assert await has_button() == [True, True]
+
+
+async def test_waiting_retry_stays_in_view_after_a_success(harness, organization):
+    ada = await sign_in(harness, organization)
+    endpoint = await harness.create()
+    await harness.post_event()
+    await fail(harness)
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour'")
+    await harness.post_event()
+    await succeed(harness)
+    assert "wait" in (await ada.open("GET", f"{BASE}/endpoints/{endpoint['id']}")).values("id")
+
+
+async def test_resend_to_a_stopped_endpoint_offers_to_resume_it(harness, organization):
+    ada = await sign_in(harness, organization)
+    endpoint = await harness.create()
+    await harness.post_event()
+    await exhaust(harness)
+    await disable_as_failing(harness, endpoint)
+    url = f"{BASE}/endpoints/{endpoint['id']}"
+    progress = (await ada.open("POST", f"{url}/replay", mode="listed")).location
+    assert f"{url}/resume" in (await ada.open("GET", progress)).values("action")
+    await ada.open("POST", f"{url}/resume")
+    assert f"{url}/resume" not in (await ada.open("GET", progress)).values("action")
