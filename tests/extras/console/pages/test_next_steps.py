@@ -118,3 +118,25 @@ async def test_customers_endpoint_shows_its_uid_and_channels(harness, browser, o
     assert (page.texts("data-uid"), page.texts('data-fact="channels"')) == (["ada"], ["v1"])
     unfolded = (await browser.get(f"{path}/edit?tenant=ada")).markup.partition('class="folded"')[0]
     assert 'name="channels"' in unfolded
+
+
+async def test_customers_with_one_name_differ_on_overview_and_events(harness, browser):
+    organization = await create_organization(harness.relay, uids=("cus_1", "cus_2"))
+    await harness.relay.sql("update tenants set name = 'Globex' where uid is not null")
+    for uid in ("cus_1", "cus_2"):
+        organization.act_in(uid)
+        await harness.relay.create()
+        await harness.relay.post_event()
+        await gone(harness.relay)
+    await browser.sign_in(organization.secret)
+    assert sorted((await browser.get("/console/")).texts('class="clip"')[::2]) == ["Globex cus_1", "Globex cus_2"]
+    events = await browser.get("/console/events")
+    assert sorted(events.texts("data-customer")) == ["cus_1", "cus_2"]
+    assert "Globex (cus_1)" in events.text
+
+
+async def test_reload_of_a_new_endpoints_secret_leads_to_the_endpoint(harness, browser):
+    form = form_fields(await browser.get("/console/endpoints/new")) | {"url": "https://example.com/hook"}
+    created = await browser.post("/console/endpoints/new", form)
+    (endpoint,) = (await harness.relay.send("GET", "/v1/endpoints")).json()["data"]
+    assert f'href="/console/endpoints/{endpoint["id"]}" data-continue' in created.markup

@@ -194,7 +194,7 @@ def test_capped_count_is_marked() -> None:
 @pytest.mark.parametrize(("count", "listed"), [(1, 1), (30, MAX_HELD)])
 def test_backlog_counts_its_blocked_endpoints(count: int, listed: int) -> None:
     document = signals(closed_lanes={"paused": {"lanes": count, "first": [*map(blocked_endpoint, range(count))]}})
-    (hold,) = list_holds("acct_default", SignalsShown.model_validate(document), {})
+    (hold,) = list_holds("acct_default", SignalsShown.model_validate(document), {}, {})
     assert (numbers(hold.name), len(hold.endpoints), hold.unlisted) == ([str(count)], listed, count - listed)
     assert hold.endpoints[0].url.startswith("/console/endpoints/ep_0")
 
