@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.async_api import expect
 
-from tests.support.browser import assert_accessible
+from tests.support.browser import PHONE, assert_accessible
 
 
 @pytest.fixture
@@ -57,3 +57,19 @@ async def test_organization_brands_and_opens_a_customers_portal(visitor, organiz
     await page.locator('form[action$="/portal"] button').first.click()
     await expect(page.locator("body")).to_contain_text("Acme Hooks")
     await expect(page.locator("body")).to_contain_text("ledger")
+
+
+@pytest.mark.slow
+async def test_tenant_with_a_short_name_and_a_long_uid_is_accessible(visitor, organization, axe_script):
+    customer = organization.new_customer("Al", "cus_with_a_short_name")
+    customer.endpoint(
+        "ledger", organization.unused_url.replace("/ok/nowhere", "/status/422"), retry={"max_attempts": 1}
+    )
+    await customer.until(customer.send("a.b"), lambda each: each["ledger"]["status"] == "dead", "a dead letter")
+    _, page = await visitor.open_page("/console/", PHONE, key=organization.admin)
+    await expect(page.locator(".attention tbody th")).to_contain_text("cus_with_a_short_name")
+    await assert_accessible(page, axe_script)
+
+    _, page = await visitor.open_page("/console/settings/tenants?search=cus_with_a_short", key=visitor.relay.operator)
+    await expect(page.locator("tbody tr")).to_have_count(1)
+    await assert_accessible(page, axe_script)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.failing import exhaust
+from tests.support.failing import exhaust, fail
 
 
 async def test_event_is_canceled_and_restored(harness, browser):
@@ -32,3 +32,15 @@ async def test_stale_action_on_a_delivery_leads_to_its_event(harness, browser, a
     form = (await browser.get(f"{url}/{action}?consumer=shop")).form("delivery_id")
     await exhaust(harness.relay)
     assert (await browser.post(f"{url}/{action}", form)).location == f"{url}?said=not_waiting"
+
+
+@pytest.mark.parametrize("was_tried", [False, True])
+async def test_send_anyway_warns_of_a_duplicate_only_after_an_attempt(harness, browser, was_tried):
+    await harness.relay.create(name="shop")
+    url = f"/console/receipts/{(await harness.relay.post_event())['receipt_id']}"
+    if was_tried:
+        await fail(harness.relay)
+    await browser.post(f"{url}/cancel", (await browser.get(f"{url}/cancel?consumer=shop")).form("delivery_id"))
+    page = await browser.get(f"{url}/resend?consumer=shop")
+    assert page.values("data-affected") == ["shop"]
+    assert ("data-first-send" in page.markup) is not was_tried

@@ -60,3 +60,21 @@ async def test_customers_leads_to_an_existing_organization(harness, browser):
     page = await browser.get(CUSTOMERS)
     assert "New organization" not in page.values("aria-label")
     assert f"{CUSTOMERS}?tenant=acct_org" in page.values("href")
+
+
+async def test_organization_created_on_customers_opens_its_customers(harness, browser):
+    await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
+    form = (await browser.get(CUSTOMERS)).form("open_customers") | {"name": "Acme"}
+    created = await browser.post("/console/settings/tenants", form)
+    assert created.location.startswith(f"{CUSTOMERS}?")
+    assert (await browser.get(created.location)).texts('class="tenant"')[0].startswith("Organization")
+
+
+async def test_changed_tenant_stays_in_view_on_a_long_list(harness, browser):
+    tenants = [f"acct_n{number:03}" for number in range(PAGE_SIZE + 5)]
+    for tenant in tenants:
+        await harness.relay.credentials.tenant(tenant)
+    await browser.sign_in((await harness.relay.credentials.key("operator")).secret)
+    for tenant in (tenants[0], tenants[-1]):
+        changed = await browser.post(f"/console/settings/tenants/{tenant}/change", {"strict": "yes", "confirmed": "1"})
+        assert (await browser.get(changed.location)).values("data-strict") == ["yes"]

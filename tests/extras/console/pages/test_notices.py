@@ -72,3 +72,9 @@ async def test_customers_overview_has_no_hint(harness, browser):
     assert HINT in (await browser.get(OVERVIEW)).markup
     customer = await browser.get(f"{OVERVIEW}&tenant=ada")
     assert (customer.status, HINT in customer.markup) == (200, False)
+
+
+async def test_form_reuses_an_address_that_differs_only_in_case(harness, admin):
+    for address in ("OnCall@example.com", "oncall@example.com"):
+        page = await admin.post(PAGE, {"target": address})
+        assert page.values("data-recipient") == ["OnCall@example.com"]

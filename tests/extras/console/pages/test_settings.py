@@ -354,6 +354,13 @@ async def test_invalid_schema_is_rejected_and_kept_in_form(
     assert fields["schema"] in page.text
 
 
+async def test_form_rejects_a_schema_for_test_events(harness, admin):
+    browser = await signed_in(harness, admin)
+    page = await browser.post(SCHEMAS, {"type": "relay.test", "version": "v1", "schema": "{}"})
+    assert page.status == 422
+    assert (await browser.get(f"{SCHEMAS}/relay.test/v1")).status == 404
+
+
 async def test_schema_version_is_immutable(harness: ConsoleHarness, admin: IssuedCredential) -> None:
     browser = await signed_in(harness, admin)
     await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "{}"})

@@ -196,7 +196,11 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
     for secret in ("right", "forged"):
         request = signed_request("github", f"/in/{row[0]}", secret=secret)
         await call(harness.relay.app, "POST", request.url, headers=request.headers.items(), body=request.body)
-    assert "kept" in (await browser.get(path)).values("data-fact")
+    reader = harness.browser()
+    await reader.sign_in((await harness.relay.credentials.key("read")).secret)
+    for visitor, needs_admin in ((browser, False), (reader, True)):
+        (advice,) = (await visitor.get(path)).texts('data-fact="kept"')
+        assert ("admin" in advice) is needs_admin
     await browser.post(f"{path}/secret", {"secret": "right"})
     await harness.relay.sql(
         "update sources set not_kept = jsonb_build_object('count', 738, 'since', now(), 'until', now())"
