@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.auth.credential_set import MAX_SOURCES_TRIED, CredentialChanges, CredentialSet
+from relay.domain.auth.credential_set import MAX_SOURCES_TRIED, CredentialChanges, CredentialSet, RevokedKey
 from relay.domain.auth.credentials import (
     ADMIN_SCOPES,
     NO_CREDENTIALS,
@@ -328,6 +328,18 @@ def test_rejected_request_is_attributed_to_its_keys_source() -> None:
     billing = source(Proof.BEARER, Proof.MTLS, keyed=True)
     known = credential_set(billing, bound=Key(A, "bound", frozenset({Scope.INGEST}), source="billing"))
     assert known.claimed_producer([], hash_secret("bound"), None) == billing
+
+
+def test_revoked_key_names_its_source_for_a_while_and_grants_nothing() -> None:
+    billing, digest = source(Proof.BEARER, keyed=True), hash_secret("revoked")
+    revocation = CredentialChanges(revoked_keys={digest: RevokedKey("deploy", UUID(int=0), until=100.0)})
+    known = credential_set(billing).with_changes(8, revocation)
+    without_source = known.with_changes(9, CredentialChanges(sources={UUID(int=0): None}))
+
+    assert isinstance(known.authenticate(PresentedCredentials(digest), 0), AuthFailure)
+    assert [known.revoked_producer(digest, now) for now in (99, 100)] == [(billing, "deploy"), None]
+    assert [known.outdated_revoked_keys(now) for now in (99, 100)] == [[], [digest]]
+    assert without_source.revoked_producer(digest, 0) is None
 
 
 def test_rejected_request_is_not_attributed_to_a_namesake_or_a_customer() -> None:

@@ -10,12 +10,14 @@ from hypothesis import strategies as st
 from relay.domain.delivery.headers import (
     MAX_BYTES,
     MAX_HEADERS,
+    NO_CONTENT_TYPE_MARK,
     InvalidHeaders,
     check_custom_headers,
     encode_header_id,
     encode_header_value,
     is_reserved,
     mask_headers,
+    sent_content_type,
     signature_collisions,
     unmask_headers,
 )
@@ -177,3 +179,8 @@ def test_visible_ascii_is_not_encoded() -> None:
 def test_other_characters_are_percent_encoded_as_utf8() -> None:
     assert encode_header_id("Euro €😀\r\n") == "Euro%20%E2%82%AC%F0%9F%98%80%0D%0A"
     assert encode_header_id("\ud83d") == "%ED%A0%BD"
+
+
+def test_only_a_marked_event_is_sent_without_its_content_type():
+    assert sent_content_type("text/plain", [("ce-id", "1")]) == "text/plain"
+    assert sent_content_type("text/plain", [("ce-id", "1"), NO_CONTENT_TYPE_MARK]) == ""

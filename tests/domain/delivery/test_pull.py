@@ -7,10 +7,12 @@ import pytest
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.pull import (
+    MAX_REASON_BYTES,
     PullLease,
     acked_attempt,
     expired_attempt,
     isolate_after,
+    nack_response,
     nacked_attempt,
 )
 from tests.domain.delivery.samples import FIRST, LAST
@@ -53,3 +55,8 @@ def test_an_expired_batch_is_retried_and_then_isolated():
 def test_a_leased_delivery_identifies_its_endpoint_in_logs():
     expected = {"consumer": "worker", "tenant": "acct_default", "endpoint_id": f"ep_{FIRST.endpoint_id.hex}"}
     assert FIRST.endpoint.log_fields() == expected
+
+
+def test_nacks_reason_is_bounded_and_shows_no_api_key():
+    assert "s3cret" not in nack_response("401 for rlk_s3cret")
+    assert nack_response("a" * 2 * MAX_REASON_BYTES) == "a" * MAX_REASON_BYTES

@@ -2,7 +2,15 @@
 
 import pytest
 
-from relay.domain.events.type_from import InvalidTypeFrom, TypeField, TypeHeader, check_type_from, parse_type_from
+from relay.domain.events.type_from import (
+    UNSUPPORTED_TYPE_FROM,
+    InvalidTypeFrom,
+    TypeField,
+    TypeHeader,
+    check_type_from,
+    parse_type_from,
+    stored_type_from,
+)
 
 
 @pytest.mark.parametrize(
@@ -29,3 +37,8 @@ def test_valid_setting_is_parsed(text, expected) -> None:
 def test_invalid_setting_is_rejected(text) -> None:
     with pytest.raises(InvalidTypeFrom):
         check_type_from(text)
+
+
+def test_stored_setting_that_does_not_parse_is_marked_as_unsupported():
+    assert stored_type_from("body:kind") == TypeField(("kind",))
+    assert stored_type_from("cookie:kind") is UNSUPPORTED_TYPE_FROM

@@ -578,3 +578,16 @@ def test_turning_off_is_reported_once_and_then_forgotten(is_customer):
     assert [listener.hear(day * DAY, turned_off) for day in (90, 92)] == [["endpoint_disabled"], []]
     assert listener.hear(98 * DAY, replace(turned_off, disabled_at=None)) == []
     assert listener.memory.reports == {}
+
+
+def test_deleted_source_ends_its_problem_at_once():
+    rejecting, listener = source(rejected=(9, 0, 10)), Listener()
+    assert listener.hear(10, rejecting) == ["source_rejecting"]
+    assert listener.hear(11, replace(rejecting, is_deleted=True)) == ["source_accepting"]
+
+
+def test_deleted_source_shares_no_notice_with_a_fixed_one():
+    rejecting, listener = source(rejected=(9, 0, 10)), Listener()
+    fixed = replace(source(accepted=11), id=UUID(int=2))
+    listener.hear(10, rejecting, replace(rejecting, id=fixed.id))
+    assert listener.hear(11, replace(rejecting, is_deleted=True), fixed) == ["source_accepting"] * 2

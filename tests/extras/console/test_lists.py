@@ -66,8 +66,8 @@ def test_filter_errors_are_mapped_to_fields() -> None:
 
 
 def test_error_without_field_is_kept() -> None:
-    rejection = reject(ErrorCode.BAD_FILTER, "unknown here: 'x'")
-    assert filter_errors(rejection, FIELDS) == {"": "unknown here: 'x'"}
+    rejection = reject(ErrorCode.BAD_FILTER, "Unknown parameter 'x'.")
+    assert filter_errors(rejection, FIELDS) == {"": "Unknown parameter 'x'."}
 
 
 def test_other_rejections_are_reraised() -> None:

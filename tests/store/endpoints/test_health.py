@@ -44,6 +44,7 @@ async def test_failure_is_found_behind_large_unattempted_backlog(harness: Harnes
     failed = await harness.enqueue(1, endpoint)
     await attempt_all_due(harness, DeliveryTransition.RETRY)
     await harness.sql(BLOCKING_SQL[limit])
+    await harness.sql("update endpoint_state set outage_since = now()")  # Otherwise, a new event is an early probe.
     await harness.enqueue(MANY, endpoint)
     assert not (await harness.claim()).deliveries
     assert await attempted_receipts(harness, endpoint) == (failed, failed)
