@@ -6,8 +6,8 @@ from relay.extras.portal.app import create_portal
 from tests.extras.portal.customer import BASE, Customer, new_session
 from tests.services.endpoints.editing import change
 from tests.services.failures.disabling import act
+from tests.services.resending.offers import tick
 from tests.services.resending.recoveries import finish
-from tests.services.resending.test_repeated_offers import tick
 
 
 @pytest.fixture

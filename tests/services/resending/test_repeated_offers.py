@@ -7,25 +7,10 @@ import pytest
 
 from tests.services.endpoints.editing import change
 from tests.services.failures.disabling import act
-from tests.services.resending.recoveries import recover
+from tests.services.resending.offers import accept, check, tick
 from tests.services.resending.replays import pending
 
 TYPES, CHANNELS = ("a", "b", "c"), ("v1", "v2", "typo")
-
-
-async def check(harness, endpoint):
-    """Return the warnings of a plain recovery."""
-    return " ".join((await recover(harness, since=None, endpoint=endpoint["id"]))["warnings"])
-
-
-async def accept(harness, endpoint, offer):
-    since = re.search(r"--missing-since ([^`\s]+)", offer)[1]
-    await recover(harness, since=None, endpoint=endpoint["id"], missing_since=since)
-
-
-async def tick(harness):
-    """Keep events and changes out of each other's millisecond."""
-    await harness.sql("select pg_sleep(0.002)")
 
 
 @pytest.mark.parametrize("seed", range(12))

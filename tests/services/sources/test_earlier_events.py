@@ -6,8 +6,8 @@ from relay.store.recoveries import left_behind
 from relay.wording.left_behind import OVERTAKEN
 from tests.gateway.api.harness import URL
 from tests.services.endpoints.editing import change
+from tests.services.resending.offers import accept, check, tick
 from tests.services.resending.replays import finish, pending, replay
-from tests.services.resending.test_repeated_offers import accept, check, tick
 from tests.services.sources.links import SECRET, post
 from tests.services.sources.management import SOURCES, authenticate, create_source
 from tests.services.sources.vendor_sources import rotate
