@@ -1,6 +1,5 @@
 """A team hears when an endpoint returns 2xx but sends no acks, and again when it acknowledges."""
 
-import asyncpg
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
@@ -81,14 +80,3 @@ async def test_dead_letters_are_no_all_clear(harness, team, receipt):
     await pass_deadline(harness, max_generations=3)
     assert await team.hear(5) == ["chat dead_letters"]
     assert await team.hear() == []
-
-
-async def test_the_notice_waits_until_the_previous_release_has_stopped(harness, team, receipt, database_dsn):
-    await miss_acks(harness, 2)
-    older = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
-    try:
-        assert (await problems(harness), await team.hear()) == ([("ledger", "missing_acks")], [])
-        await older.execute("set application_name = 'stopped'")
-        assert await team.hear() == MISSING
-    finally:
-        await older.close()

@@ -121,6 +121,7 @@ async def test_timeline_keeps_the_ack_of_each_generation(harness, admin):
     assert await recorded_credit(harness, receipt) == (None, None)
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")
+    await harness.attempt(DeliveryTransition.RECEIVE, OutcomeClass.SUCCESS)
     await ack(harness, receipt, bearer(await consume_key(harness, endpoint["id"])))
 
     acks = [credit(entry) for entry in (await read(harness, receipt))["timeline"] if entry["what"] == "acked"]
