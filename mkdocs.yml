@@ -116,7 +116,6 @@ nav:
       - reference/performance.md
       - Upgrade steps:
           - releases/0.15.0.md
-          - releases/0.14.0.md
           - releases/older.md
   - Contributing:
       - internals/architecture.md
