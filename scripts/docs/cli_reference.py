@@ -1,7 +1,6 @@
 """Generate the reference in `docs/reference/cli.md` from the click commands, with every flag and example."""
 
 import inspect
-import re
 from collections.abc import Iterator, Sequence
 
 import click
@@ -11,7 +10,6 @@ from relay.cli.input.listing import TIME_FORMATS
 from relay.cli.input.options import example_lines
 from relay.cli.main import relay
 from relay.cli.spellings import UNLISTED_FLAGS
-from relay.domain.endpoints.config import OPTIONS
 
 _IN_USAGE = {"--tenant": "[--tenant ID]"}
 """Common options. The page's introduction describes them, and each command's arguments show those that apply."""
@@ -27,19 +25,19 @@ _COMMON_ROWS = {
 _MIN_SHARED = 2
 """A command that shares this many options with an earlier one links to that command's table."""
 
-_CREDENTIAL_FAMILIES = ("--tls-", "--oauth2-", "--aws-", "--login-", "--gcp-")
-_FAMILIES = ("--hmac-", *_CREDENTIAL_FAMILIES)
-"""A command that shares all the flags with one of these prefixes names them together, as in `--tls-*`."""
+_FAMILIES = ("--hmac-", "--tls-", "--oauth2-", "--aws-", "--login-", "--gcp-")
+"""The flags with one of these prefixes are named together, as in `--tls-*`."""
 
-_CREATE_ENDPOINT, _UPDATE_ENDPOINT = "relay endpoints create", "relay endpoints update"
-_ENDPOINT_FLAGS = {
-    *("--name", "--source", "--sign-as-vendor", "--wildcard-source", "--channel", "--success-status"),
-    *(option.flag for option in OPTIONS),
+_SPELLS_OUT_FAMILIES = "relay endpoints create"
+
+_SUMMARIZED_GROUPS = {
+    *("events", "endpoints", "customers", "sources", "event-types", "schemas", "keys"),
+    *("notices", "deliveries", "dlq", "admin"),
 }
-"""The flags of those two commands that `endpoint-options.md` describes, besides the credentials."""
+"""Their commands get only a summary, examples and the names of their flags. Their `--help` has the rest."""
 
-_RARE = "relay admin "
-"""These commands get only a summary, examples and the names of their flags. Their `--help` has the rest."""
+_IN_FULL = {"relay events list", "relay sources create", "relay sources catch-up"}
+"""The exceptions, whose options no other page lists."""
 
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
@@ -65,8 +63,8 @@ def reference() -> str:
 
 def _section(ctx: click.Context, command: click.Command, described_in: dict[str, str]) -> Iterator[str]:
     path = ctx.command_path
-    is_rare = path.startswith(_RARE)
-    description = _help(command)[:1] if is_rare else _help(command)
+    is_summarized = path.split()[1] in _SUMMARIZED_GROUPS and path not in _IN_FULL
+    description = _help(command)[:1] if is_summarized else _help(command)
     yield from (f"### {path}", "", *description, "")
     yield from ("```sh", *example_lines(command), "```", "")
     options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
@@ -77,18 +75,10 @@ def _section(ctx: click.Context, command: click.Command, described_in: dict[str,
     arguments = [piece for piece in command.collect_usage_pieces(ctx) if piece != command.options_metavar]
     if arguments or common:
         yield from (f"Arguments: `{' '.join([*arguments, *common])}`", "")
-    if is_rare and own:
-        yield from (f"Options: {_flag_list(own, _FAMILIES)}.", "")
-        return
-    declared = [each for each in own if path in (_CREATE_ENDPOINT, _UPDATE_ENDPOINT) and _is_endpoint_option(each)]
-    yield from _options(path, [each for each in own if each not in declared], described_in)
-    if declared:
-        flags = _flag_list(declared, _FAMILIES if path == _UPDATE_ENDPOINT else ())
-        yield from (f"[Endpoint options](endpoint-options.md) has the rest: {flags}.", "")
-
-
-def _is_endpoint_option(option: click.Option) -> bool:
-    return option.opts[0] in _ENDPOINT_FLAGS or option.opts[0].startswith(_CREDENTIAL_FAMILIES)
+    if not is_summarized:
+        yield from _options(path, own, described_in)
+    elif own:
+        yield from (f"Options: {_flag_list(own, () if path == _SPELLS_OUT_FAMILIES else _FAMILIES)}.", "")
 
 
 def _options(path: str, options: list[click.Option], described_in: dict[str, str]) -> Iterator[str]:
@@ -102,19 +92,10 @@ def _options(path: str, options: list[click.Option], described_in: dict[str, str
     if rows:
         yield from ("| Option | Meaning |", "|---|---|", *rows, "")
     for earlier, group in shared.items():
-        flags = _flag_list(group, _whole_families(group, earlier, described_in))
+        flags = _flag_list(group)
         yield from (f"It also takes these options of [`{earlier}`](#{earlier.replace(' ', '-')}): {flags}.", "")
     for row in rows:
         described_in.setdefault(row, path)
-        # An `update` command's help has the same text without the default.
-        described_in.setdefault(re.sub(r" Default: .*", " |", row), path)
-
-
-def _whole_families(shared: list[click.Option], earlier: str, described_in: dict[str, str]) -> list[str]:
-    """Return the prefixes for which `shared` has every flag in the table of the command `earlier`."""
-    in_table = {re.findall(r"--[\w-]+", row)[0] for row, path in described_in.items() if path == earlier}
-    left_out = in_table - {flag for each in shared for flag in each.opts}
-    return [prefix for prefix in _FAMILIES if not any(flag.startswith(prefix) for flag in left_out)]
 
 
 def _flag_list(options: list[click.Option], families: Sequence[str] = ()) -> str:

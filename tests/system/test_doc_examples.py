@@ -10,7 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from relay.gateway.api.openapi.examples import curl
+from relay.gateway.api.openapi.sections import SECTIONS
 from tests.docs.tree import ROOT
+from tests.gateway.api.openapi_document import DOCUMENT
 from tests.support.database import Server
 from tests.support.doc_blocks import QUERY, SHELL, CodeBlock, all_blocks, blocks, pages, starts_relay
 from tests.support.doc_examples import (
@@ -149,6 +152,6 @@ def test_skipped_examples_exist() -> None:
 
 @pytest.mark.slow
 def test_every_api_example_works(examples_env: ExampleEnvironment) -> None:
-    calls = [line for each in _examples("reference/api.md", "calls") for line in each.splitlines() if line[0] != "#"]
+    calls = [curl(*each) for section in SECTIONS for each in section.operations(DOCUMENT)]
     assert calls
     _run_examples(examples_env, calls)

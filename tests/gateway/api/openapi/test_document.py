@@ -16,10 +16,10 @@ from relay.gateway import ingest
 from relay.gateway.api.json_route import JsonRoute
 from relay.gateway.api.lazy_route import built_routes
 from relay.gateway.api.openapi import document as documentation
+from relay.gateway.api.openapi.examples import curl
 from relay.gateway.api.openapi.packaged import read_document
 from relay.gateway.api.parameters import body_parameter, query_names
 from relay.web.errors import ERRORS, ErrorCode
-from scripts.docs import api_examples
 from tests.gateway.api.harness import Harness
 from tests.gateway.api.openapi_document import DOCUMENT, media_types, operations
 from tests.support.credentials import bearer
@@ -218,8 +218,8 @@ async def test_docs_page_renders_summaries_parameters_and_examples(harness: Harn
         assert f"<span>{html.escape(operation['summary'])}</span>" in page
         for parameter in operation.get("parameters", ()):
             assert f"<td><code>{parameter['name']}</code>" in page
-    for line in re.findall(r"^curl .*$", api_examples.reference(DOCUMENT), re.MULTILINE):
-        assert f"<pre>{html.escape(line)}</pre>" in page
+        command = curl(operation["method"], operation["path"], operation)
+        assert f"<pre>{html.escape(command)}</pre>" in page
 
 
 async def test_docs_page_loads_no_external_resources(harness: Harness) -> None:

@@ -9,7 +9,7 @@ import pytest
 
 from relay.gateway.api.openapi.examples import EVERYDAY, curl
 from relay.gateway.api.openapi.sections import SECTIONS
-from scripts.docs import api_examples
+from scripts.docs import api_routes
 from tests.gateway.api.openapi_document import DOCUMENT, operations
 from tests.support.organizations import create_organization
 
@@ -31,7 +31,7 @@ async def test_links_to_sections_operations_and_objects_have_one_target(harness)
 
 
 async def test_markdown_has_the_sections_of_the_page(harness):
-    page, markdown = (await harness.get("/docs")).body.decode(), api_examples.reference(DOCUMENT)
+    page, markdown = (await harness.get("/docs")).body.decode(), api_routes.reference(DOCUMENT)
     assert re.findall(r"### (.+)", markdown) == re.findall(r'<h2 id="tag-[^>]+>([^<]+)', page)
 
 
