@@ -12,7 +12,7 @@ from relay_client import Relay, RelayError
 
 def publish(event_id: str, invoice: str) -> str:
     """Return the receipt's ID. A repeated call with the same arguments creates no second event."""
-    tls = ssl.create_default_context(cafile=os.environ["SSL_CERT_FILE"])
+    tls = ssl.create_default_context(cafile=os.environ.get("SSL_CERT_FILE"))
     tls.load_cert_chain(os.environ["RELAY_CLIENT_CERT"], os.environ["RELAY_CLIENT_KEY"])
     secret = os.environ["RELAY_SOURCE_SECRET"]
     with httpx.Client(verify=tls, trust_env=False) as http:

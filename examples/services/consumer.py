@@ -1,7 +1,7 @@
 """A service that verifies each event's signature, does its work, and then acknowledges the event with its own key.
 
 If the work or the ack fails, Relay sends the event again after the ack's deadline. This server handles one request at a
-time, so a real service with slow work should do it in a background job, and send the ack from there.
+time. A service with slow work should acknowledge from a background job, or pull its events instead.
 """
 
 import argparse

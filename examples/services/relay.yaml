@@ -16,6 +16,7 @@ endpoints:
     url: http://127.0.0.1:${LEDGER_PORT}/events
     event_types: [invoice.paid]
     ack: explicit
+    retry_on: any
     signature: standard
     send_envelope: true
   analytics-sink:
@@ -25,4 +26,3 @@ endpoints:
   email-receipts:
     <<: *consumer
     url: http://127.0.0.1:${EMAIL_PORT}/events
-    retry: {max_attempts: 3}  # Give up after six seconds, so that you can try a failure.

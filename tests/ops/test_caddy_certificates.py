@@ -13,7 +13,7 @@ from tests.support.doc_blocks import block
 from tests.support.installation import LOOPBACK, START_SECONDS, Installation, eventually, free_port
 from tests.support.servers import caddy
 
-PAGE = "docs/operations/security.md"
+PAGE = "docs/tutorials/between-services.md"
 FIRST, SECOND = "localhost", "producers.localhost"
 SUBJECT = "billing.example.com"
 OUTSIDER = "127.0.0.2"

@@ -173,7 +173,7 @@ def test_real_handlers_from_a_wheel(embedded_installation, application, tmp_path
 @pytest.mark.requires_tool("curl", "git")
 async def test_production_steps_behind_caddy(embedded_installation, application, tmp_path_factory):
     allow_handlers = block(PAGE, "echo RELAY_EGRESS_ALLOW_HOSTS").text
-    install_timer = block(GUIDE, "systemctl enable").text
+    install_timer = block(PAGE, "systemctl enable").text
     clone = create_repository(tmp_path_factory.mktemp("repository"))
     handlers = f"127.0.0.1:{application.server.port}"
     async with new_machine(embedded_installation, clone) as machine:

@@ -12,7 +12,7 @@ echo "deb [trusted=yes] file:/mirror/$1/packages ./" > /etc/apt/sources.list
 printf '[global]\nno-index = true\nfind-links = /mirror/wheels\n' > /etc/pip.conf
 apt-get update
 apt-get install --yes --no-install-recommends ca-certificates dbus git iproute2 procps systemd-sysv tzdata
-# This is the result of "Install Python" in docs/operations/deployment.md.
+# This is the result of "Install Python" in docs/tutorials/set-up-a-server.md.
 cp -a /mirror/python /opt/python
 ln -sf /etc/ssl/certs/ca-certificates.crt /opt/python/ssl/cert.pem
 ln -s /opt/python/bin/python3.15 /usr/local/bin/
