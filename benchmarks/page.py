@@ -155,6 +155,14 @@ WORKLOADS = (
         is_long=True,
     ),
     Workload(
+        "quiet",
+        "A small installation",
+        "Plain `relay up` serves 1,000 customers and a recipient of notices. A producer posts one event per second for "
+        "45 seconds. Five receivers are down. It has one round.",
+        ("CPU per event, µs", "CPU per event: PostgreSQL, µs", "statements per event", "buffers per event"),
+        is_long=True,
+    ),
+    Workload(
         "month",
         "A month of events",
         "The database has a million events from 30 days and 1,000 customers. One event in 200 is a dead letter. Relay "
