@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher.maintenance import reaper
+from relay.dispatcher.maintenance import queue_metrics, reaper
 from relay.dispatcher.maintenance.queue_metrics import MAX_INTERVAL_SECONDS, QueueMetricsReporter
 from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.telemetry.events import Loop
@@ -19,7 +19,7 @@ from tests.support.runtime import EventRecorder, real_runtime
 
 
 @pytest.mark.parametrize(
-    ("duration", "expected_delay"), [(0.010, 5.0), (0.2, 5.0), (1.35, 25.65), (3.0, 30.0), (100.0, 30.0)], ids=str
+    ("duration", "expected_delay"), [(0.010, 15.0), (0.2, 15.0), (1.35, 25.65), (3.0, 30.0), (100.0, 30.0)], ids=str
 )
 async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
     database: Database, duration: float, expected_delay: float
@@ -49,8 +49,13 @@ async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
         await enough.wait()
     running.cancel()
     await asyncio.wait([running])
-    assert delays == pytest.approx([5.0, expected_delay])  # One slow sample may be an outlier.
+    assert delays == pytest.approx([15.0, expected_delay])  # One slow sample may be an outlier.
     assert len(recorder.of_type(QueueMeasured)) == 2
+
+
+@pytest.mark.parametrize(("heartbeat", "interval"), [(0.1, 5), (2.5, 7.5), (5, 15), (15, 15)])
+def test_slow_heartbeat_does_not_delay_the_gauges(heartbeat: float, interval: float) -> None:
+    assert queue_metrics.interval(heartbeat) == interval
 
 
 def test_max_interval_is_below_silence_threshold() -> None:

@@ -12,6 +12,13 @@ from tests.support.runtime import EventRecorder, fast_runtime
 POLLED = {Loop.NOTIFIER, Loop.REAPER, Loop.RECONCILER, Loop.EXPIRER, Loop.SEQUENCER, Loop.REPLAYER, Loop.ERASER}
 DEADLINE = MAX_SUSPENDED_SECONDS / 2
 LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
+FAILING = (
+    "update endpoint_state set failing_since = now() - interval '1 hour', last_failed_at = now(),"
+    " failed_delivery = endpoint_id"
+)
+REPORTED = f"{FAILING}, failing_reported_at = now()"
+SCANNED = "delete from payload_scans"
+EXPIRES = "insert into payload_expiries (receipt_id, tenant, deadline) select id, tenant, now()"
 
 
 @pytest.mark.parametrize(
@@ -24,11 +31,18 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("update endpoints set removed_at = now()", {Loop.REAPER}),
         ("update endpoints set max_age_seconds = 60", {Loop.EXPIRER}),
         ("update endpoints set status = 'disabled', status_cause = 'gone', when_disabled = 'skip'", {Loop.EXPIRER}),
-        ("update endpoint_state set failing_since = now()", {Loop.EXPIRER}),
+        (FAILING, {Loop.EXPIRER}),
+        (REPORTED, set()),
+        (f"{REPORTED}; update endpoints set disable_after_seconds = 3600", {Loop.EXPIRER}),
+        (f"{REPORTED}; update endpoints set status = 'paused'", {Loop.EXPIRER}),
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
         ("update endpoints set canceling_after = id", {Loop.REPLAYER}),
         ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
+        (f"update tenants set payload_retention_seconds = 3600; {SCANNED}", set()),
+        (f"update tenants set payload_retention_seconds = 3599; {SCANNED}", {Loop.ERASER}),
+        (f"{EXPIRES} from receipts", {Loop.ERASER}),
+        (f"{EXPIRES} + interval '1 hour' from receipts", set()),
         ("update endpoints set event_types = '{relay.notice}'", {Loop.NOTIFIER}),
         ("update tenants set notification_emails = '{ops@example.org}'", {Loop.NOTIFIER}),
         ("insert into customer_deletions (tenant) select id from tenants", {Loop.ERASER}),
@@ -54,6 +68,13 @@ async def test_endpoint_keeps_no_loop_running_without_a_backlog(harness, receive
     await harness.execute("update deliveries set scheduled_for = now() + interval '1 day', due_at = now()")
     await harness.execute(change)
     assert await PendingWork(harness.database).idle_loops() == POLLED
+
+
+async def test_expirer_runs_if_too_many_endpoints_fail_to_check_each(harness, receiver):
+    for _ in range(21):
+        await harness.endpoint(receiver.url())
+    await harness.execute(REPORTED)
+    assert await PendingWork(harness.database).idle_loops() == POLLED - {Loop.EXPIRER}
 
 
 @pytest.fixture

@@ -40,7 +40,7 @@ class Gateway:
 async def running(harness, *, is_development=False):
     gateway, clock = Gateway(), ClockWatch(harness.database, lambda _: None)
     runtime = replace(real_runtime(), sleep=gateway.sleep, monotonic=lambda: gateway.seconds)
-    recording = record_intake(gateway, clock, runtime, interval_seconds=1, is_development=is_development)
+    recording = record_intake(gateway, clock, runtime, heartbeat_seconds=1, is_development=is_development)
     async with background_task(recording, name="recording intake"):
         await gateway.wait_for_check()
         yield gateway

@@ -237,7 +237,7 @@ def render_overview(snapshot: Overview, *, has_customers: bool = False) -> Itera
             ("deferred", _deferred(snapshot.deferred_per_second)),
         ]
     )
-    yield escaped_text("Sampled every few seconds (lag excludes waits for endpoint limits)", "bold")
+    yield escaped_text("Sampled every 15 seconds (lag excludes waits for endpoint limits)", "bold")
     yield key_values([("queue lag", _seconds(snapshot.late_seconds)), ("deliveries", _depth(snapshot.depth))])
     yield Text("")
     yield escaped_text("Excluding customers (see `relay endpoints list --tenant '*'`)", "bold")

@@ -15,7 +15,7 @@ from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.pull import dead_lettered
 
-INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 1.0, 3.0
+INTERVAL_SECONDS = 3.0
 BATCH = 500
 
 

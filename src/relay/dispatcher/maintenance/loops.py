@@ -112,7 +112,7 @@ class Maintenance:
         expire = expiry.Expirer(
             ExpiryStore(stores.records), stores.queue, stores.destinations, self.expiry_caught_up, emit
         )
-        yield MaintenanceLoop(Loop.EXPIRER, expire.step, expiry.INTERVAL_SECONDS, expiry.MAX_INTERVAL_SECONDS)
+        yield MaintenanceLoop(Loop.EXPIRER, expire.step, expiry.INTERVAL_SECONDS)
 
         job_steps = jobs.job_steps(stores.housekeeping, runtime.entropy)
         for label in (Loop.REPLAYER, Loop.ERASER):
@@ -126,10 +126,11 @@ class Maintenance:
         prune = pruner.Pruner(retention, SpaceReclaimer(stores.retention, runtime), config.windows, runtime, emit)
         yield MaintenanceLoop(Loop.PRUNER, prune.step, pruner.INTERVAL_SECONDS)
 
+        signals, interval = SignalStore(stores.housekeeping), queue_metrics.interval(config.heartbeat_seconds)
         report = queue_metrics.QueueMetricsReporter(
-            stores.health, SignalStore(stores.housekeeping), config.deadlines, config.concurrency, runtime, emit
+            stores.health, signals, config.deadlines, config.concurrency, runtime, emit, interval
         )
-        yield MaintenanceLoop(Loop.REPORTER, report.step, queue_metrics.INTERVAL_SECONDS)
+        yield MaintenanceLoop(Loop.REPORTER, report.step, interval)
 
         roll_up = stats_rollup.StatsRollup(SignalRollup(stores.retention), config.condense_seconds, runtime.monotonic)
         yield MaintenanceLoop(Loop.CONDENSER, roll_up.step, stats_rollup.INTERVAL_SECONDS)

@@ -12,6 +12,7 @@ from functools import partial
 
 from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.delivery.bottleneck import MIN_BACKLOG
+from relay.domain.pacing import check_interval
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited, ReportingEnded
@@ -20,17 +21,18 @@ from relay.store.queue.limited_backlogs import refresh_limited_backlogs
 from relay.store.signals.customer_totals import CustomerTotalsRecorder
 from relay.store.signals.signals import AGGREGATION_BATCH_SIZE, SignalStore
 
-INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
-"""Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""
-
-TOTALS_INTERVAL_SECONDS = 10.0
-"""The maximum interval while an organization's overview depends on the stored totals."""
+MIN_INTERVAL_SECONDS, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, REPORTING_INTERVAL_SECONDS, 30.0
+"""The interval between queue measurements, and its bounds. Keep the maximum below the session's idle timeout."""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
 """How often the age of the oldest unfinished receipts is saved to the database."""
 
 FORGET_SECONDS = 300.0
 """A limit is logged again only after it has caused no backlog for this long."""
+
+
+def interval(heartbeat_seconds: float) -> float:
+    return max(check_interval(INTERVAL_SECONDS, heartbeat_seconds), MIN_INTERVAL_SECONDS)
 
 
 class QueueMetricsReporter:
@@ -44,6 +46,7 @@ class QueueMetricsReporter:
         worker_slots: int,
         runtime: Runtime,
         emit: Listener,
+        interval_seconds: float = INTERVAL_SECONDS,
     ) -> None:
         self._store = store
         self._signals = signals
@@ -52,9 +55,8 @@ class QueueMetricsReporter:
         self._totals = CustomerTotalsRecorder(runtime.monotonic)
         self._runtime = runtime
         self._emit = emit
+        self._interval_seconds = interval_seconds
         self._sample_due = -math.inf
-        # Whether the last measurement saved any totals of an organization's customers.
-        self._has_totals = False
 
     async def step(self) -> Round:
         """Try to take the lock. With the lock, keep measuring until an error or cancellation releases it."""
@@ -62,7 +64,7 @@ class QueueMetricsReporter:
             if session is not None:
                 self._sample_due = -math.inf
                 measure = partial(self._measure, session)
-                loop = MaintenanceLoop(Loop.REPORTER, measure, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
+                loop = MaintenanceLoop(Loop.REPORTER, measure, self._interval_seconds, MAX_INTERVAL_SECONDS)
                 try:
                     # The loop's sleep is replaced with one that also ends when the lock is lost.
                     await loop.run(replace(self._runtime, sleep=partial(self._wait, session)), self._emit)
@@ -79,13 +81,11 @@ class QueueMetricsReporter:
             self._sample_due = started + SAMPLE_INTERVAL_SECONDS
         while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
             pass  # After a full batch, there may be more.
-        self._has_totals = await self._totals.save(session) > 0
+        await self._totals.save(session)
         return Round()
 
     async def _wait(self, session: QueueReporter, seconds: float) -> None:
         """Wait until the next measurement is due or the lock is lost."""
-        if self._has_totals:
-            seconds = min(seconds, TOTALS_INTERVAL_SECONDS)
         waits = [asyncio.ensure_future(wait) for wait in (self._runtime.sleep(seconds), session.lost())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)

@@ -30,7 +30,7 @@ GATEWAY = "gateway"
 
 _REPORTING_LOCK = 0x52454C42
 
-REPORTING_INTERVAL_SECONDS = 5.0
+REPORTING_INTERVAL_SECONDS = 15.0
 
 MEASUREMENT_TIMEOUT_SECONDS = 30.0
 """Timeout for each query that measures the queue. It overrides the pool's timeout because counting a large queue is
@@ -84,7 +84,7 @@ _PROBE_KILOBYTES = 1000
 """Amount of test data written to detect a full disk. It exceeds what PostgreSQL allocates at once to extend a table."""
 
 
-SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 2_000, 60
+SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 6_000, 20
 """Counting many scheduled deliveries is slow, so later measurements reuse the count.
 
 For every `SCHEDULED_PER_MEASUREMENT` deliveries counted, one more measurement reuses it, up to `MAX_SKIPPED_COUNTS`.
