@@ -17,7 +17,8 @@ FAILING = (
     " failed_delivery = endpoint_id"
 )
 REPORTED = f"{FAILING}, failing_reported_at = now()"
-SCANNED = "delete from payload_scans"
+SHORT_LIMIT, PAUSE = "update endpoints set disable_after_seconds = 3600", "update endpoints set status = 'paused'"
+RETENTION, SCANNED = "update tenants set payload_retention_seconds", "delete from payload_scans"
 EXPIRES = "insert into payload_expiries (receipt_id, tenant, deadline) select id, tenant, now()"
 
 
@@ -33,14 +34,14 @@ EXPIRES = "insert into payload_expiries (receipt_id, tenant, deadline) select id
         ("update endpoints set status = 'disabled', status_cause = 'gone', when_disabled = 'skip'", {Loop.EXPIRER}),
         (FAILING, {Loop.EXPIRER}),
         (REPORTED, set()),
-        (f"{REPORTED}; update endpoints set disable_after_seconds = 3600", {Loop.EXPIRER}),
-        (f"{REPORTED}; update endpoints set status = 'paused'", {Loop.EXPIRER}),
+        (f"{REPORTED}; {SHORT_LIMIT}", {Loop.EXPIRER}),
+        (f"{REPORTED}; {PAUSE}", {Loop.EXPIRER}),
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
         ("update endpoints set canceling_after = id", {Loop.REPLAYER}),
         ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
-        (f"update tenants set payload_retention_seconds = 3600; {SCANNED}", set()),
-        (f"update tenants set payload_retention_seconds = 3599; {SCANNED}", {Loop.ERASER}),
+        (f"{RETENTION} = 3600; {SCANNED}", set()),
+        (f"{RETENTION} = 3599; {SCANNED}", {Loop.ERASER}),
         (f"{EXPIRES} from receipts", {Loop.ERASER}),
         (f"{EXPIRES} + interval '1 hour' from receipts", set()),
         ("update endpoints set event_types = '{relay.notice}'", {Loop.NOTIFIER}),

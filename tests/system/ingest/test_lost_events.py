@@ -33,8 +33,7 @@ class Shop:
     def __init__(self, installation, proxy, receiver, provider):
         self.installation, self.proxy, self.provider = installation, proxy, provider
         installation.environment["DATABASE_URL"] = proxy.dsn
-        # The short heartbeat lets a gateway's check of its intake meet an outage of a few seconds.
-        self.gateways = [installation.gateway(heartbeat_secs="0.1") for _ in range(2)]
+        self.gateways = [installation.gateway() for _ in range(2)]
         assert all(gateway.started for gateway in self.gateways)
         with api(self.gateways[0]) as client:
             self._key = client.headers["authorization"] = new_key(client, scopes=["operator"])
