@@ -87,7 +87,7 @@ class Portal:
             "endpoint-edit": f"/endpoints/{customer.endpoints['Staging']}/edit",
             **{
                 each: f"{endpoint}/{each}"
-                for each in ("rotate-secret", "delete", "recover", "replay", "transformation")
+                for each in ("rotate-secret", "delete", "recover", "replay", "transformation", "test")
             },
             "replay-progress": f"/replays/{replay['id']}",
             "recovery-progress": f"/recoveries/{recovery['id']}",

@@ -40,6 +40,26 @@ async def test_assembled_example_is_valid_or_absent(harness, organization, rule,
     ada = await customer(organization, "ada")
     sent = await harness.send("POST", ada.path("/v1/endpoints/{id}/test"), {"type": "a"})
     assert (sent.status == 422) == (example is None)
+    offered = (await ada.open("GET", f"{BASE}/endpoints/{{id}}/test")).values("value")
+    assert ("a" in offered) == (example is not None)
+
+
+@pytest.mark.parametrize(
+    ("path", "body", "is_visible"),
+    [
+        ("event-types/a", {"description": "A"}, True),
+        ("schemas/a/v1", SCHEMA, True),
+        ("event-types/a", {"feature_flags": ["beta"]}, False),
+    ],
+)
+async def test_endpoint_page_reveals_only_a_visible_catalog(harness, organization, path, body, is_visible):
+    await harness.send("PUT", f"/v1/{path}", body)
+    ada = await visitor(harness, organization)
+    organization.act_in("ada")
+    url = f"{BASE}/endpoints/{(await harness.create(event_types=['a', 'b']))['id']}"
+    page = await ada.open("GET", url)
+    assert (f"{url}/test" in page.values("href")) is is_visible
+    assert page.values("data-unlisted") == (["b"] if is_visible else [])
 
 
 async def test_download_omits_hidden_types_and_their_definitions(harness, organization):

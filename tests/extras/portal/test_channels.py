@@ -73,7 +73,7 @@ async def test_pinned_endpoints_test_form_says_that_the_example_may_differ(harne
     ada = await customer(organization, "ada")
     for channels in ([], [OLD]):
         await harness.send("PATCH", f"/v1/endpoints/{ada.ids['endpoints']}", {"channels": channels})
-        page = await ada.open("GET", f"{BASE}/endpoints/{{id}}")
+        page = await ada.open("GET", f"{BASE}/endpoints/{{id}}/test")
         assert (OTHER_VERSION in unescape(page.text)) == bool(channels)
 
 
@@ -103,8 +103,8 @@ async def test_catalog_shows_the_endpoints_version_and_offers_the_others(harness
         for text in (page.text, download.text):
             assert {"amount", "total"}.intersection(re.findall(r"\w+", text)) == {field} - {None}
         assert len([link for link in page.values("href") if "invoice.paid?channel=" in link]) == 1 + (field is None)
-        endpoint_page = await ada.open("GET", f"{BASE}/endpoints/{{id}}")
-        assert (OTHER_VERSION in unescape(endpoint_page.text)) == (field is None)
+        samples = await ada.open("GET", f"{BASE}/endpoints/{{id}}/test")
+        assert (OTHER_VERSION in unescape(samples.text)) == (field is None)
 
 
 @pytest.fixture

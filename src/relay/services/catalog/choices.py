@@ -11,8 +11,10 @@ from relay.domain.events.routing import subscribes
 from relay.services.catalog.event_types import read_visible_page
 from relay.services.catalog.examples import find_examples
 from relay.services.catalog.hiding import load_filter
+from relay.services.catalog.versions import without_other_versions
 from relay.services.context import Context, query
 from relay.services.fields import PageQuery
+from relay.store.catalog.event_types import EventTypeStore
 from relay.web.paging import MAX_LIMIT
 
 
@@ -39,13 +41,29 @@ async def list_choices(
     """Return up to `pages` pages of types, as an endpoint with `channels` gets them."""
     choices: list[TypeChoice] = []
     for _ in range(pages):
-        rows, cursor = await read_visible_page(ctx, PageQuery(limit=MAX_LIMIT, cursor=cursor), channels)
+        page = PageQuery(limit=MAX_LIMIT, cursor=cursor)
+        rows, cursor = await read_visible_page(ctx, page, channels, with_payloads=False)
         for row in rows:
             entry = row.in_channels(channels).entry
             choices.append(TypeChoice(row.type, entry.description, entry.archived, entry.deprecated))
         if cursor is None:
             break
     return TypeChoices(choices, cursor)
+
+
+@query(portal=True)
+async def has_choices(ctx: Context) -> bool:
+    """Return whether the caller sees any type in the catalog."""
+    owner = ctx.caller.organization or ctx.tenant
+    return await ctx.deps.store(EventTypeStore).has_visible_types(ctx.tenant, owner, ctx.feature_flags)
+
+
+@query(portal=True)
+async def find_archived(ctx: Context, names: Collection[str], channels: Collection[str]) -> dict[str, bool]:
+    """Return whether each named type is archived. Omit those that an endpoint with `channels` is not offered."""
+    rows = await ctx.deps.store(EventTypeStore).among(ctx.tenant, ctx.caller.organization or ctx.tenant, names)
+    visible = [row for row in rows if ctx.may_see(row.entry.feature_flags)]
+    return {row.type: row.entry.archived for row in await without_other_versions(ctx, visible, channels)}
 
 
 class ExampleChoices(NamedTuple):

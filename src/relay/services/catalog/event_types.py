@@ -332,11 +332,13 @@ async def list_event_types(ctx: Context, params: PageQuery, channels: Collection
 
 
 async def read_visible_page(
-    ctx: Context, params: PageQuery, channels: Collection[str]
+    ctx: Context, params: PageQuery, channels: Collection[str], *, with_payloads: bool = True
 ) -> tuple[list[EventType], str | None]:
     """Return a page of the caller's types, and the next cursor. Their schemas can still name hidden types."""
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=params.limit + 1)
+    rows = await ctx.deps.store(EventTypeStore).page(
+        ctx.tenant, after=after, limit=params.limit + 1, with_payloads=with_payloads
+    )
     types, cursor = _LISTING.page(rows, params.limit, lambda row: row.type)
     visible = [row for row in types if ctx.may_see(row.entry.feature_flags)]
     return await without_other_versions(ctx, visible, channels), cursor

@@ -17,7 +17,7 @@ _PAGE_SIZE = 100
 @query(portal=True)
 async def list_versions(ctx: Context) -> list[str]:
     """Return the channels that the caller's types document, newest first."""
-    versions = {channel async for row in _visible_types(ctx) for channel in read_docs(row.entry.channels)}
+    versions = {channel async for row in _versioned_types(ctx) for channel in read_docs(row.entry.channels)}
     return sorted(versions, reverse=True)
 
 
@@ -26,7 +26,7 @@ async def other_versions_types(ctx: Context, channels: Collection[str]) -> set[s
     """Return the caller's types that only versions other than that of `channels` have."""
     if not await _is_version(ctx, channels):
         return set()
-    return {row.type async for row in _visible_types(ctx) if row.is_only_in_others(channels)}
+    return {row.type async for row in _versioned_types(ctx) if row.is_only_in_others(channels)}
 
 
 async def without_other_versions(ctx: Context, rows: list[EventType], channels: Collection[str]) -> list[EventType]:
@@ -40,7 +40,7 @@ async def without_other_versions(ctx: Context, rows: list[EventType], channels: 
 async def _is_version(ctx: Context, channels: Collection[str]) -> bool:
     if not channels:
         return False
-    async with aclosing(_visible_types(ctx)) as rows:
+    async with aclosing(_versioned_types(ctx)) as rows:
         async for row in rows:
             if _documents(row, channels):
                 return True
@@ -51,9 +51,10 @@ def _documents(row: EventType, channels: Collection[str]) -> bool:
     return not read_docs(row.entry.channels).keys().isdisjoint(channels)
 
 
-async def _visible_types(ctx: Context) -> AsyncGenerator[EventType]:
-    after = ""
-    while page := await ctx.deps.store(EventTypeStore).page(ctx.tenant, after=after, limit=_PAGE_SIZE):
+async def _versioned_types(ctx: Context) -> AsyncGenerator[EventType]:
+    """Yield the caller's types that document a version."""
+    after, owner = "", ctx.caller.organization or ctx.tenant
+    while page := await ctx.deps.store(EventTypeStore).versioned(owner, after=after, limit=_PAGE_SIZE):
         after = page[-1].type
         for row in page:
             if ctx.may_see(row.entry.feature_flags):

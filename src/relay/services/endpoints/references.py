@@ -27,6 +27,7 @@ _MAX_CANDIDATES = 1_000
 class EndpointMatch:
     """The endpoints that a text stands for, current ones first. They all have the same name.
 
+    If several tenants have a current endpoint with the name, `endpoints` has only two of them.
     `predecessors` are the same tenant's removed endpoints that match too, but had other names.
     `is_shared` says that the text is also the name or label of another tenant's endpoint.
     """
@@ -51,11 +52,15 @@ class EndpointMatch:
 
 
 class ConsumerFilter(NamedTuple):
-    """A list's `consumer` as a name, and the `tenant` parameter to use with it. `endpoint` is set if just one fits."""
+    """A list's `consumer` as a name, and the `tenant` parameter to use with it. `endpoint` is set if just one fits.
+
+    `matches_nothing` says that no endpoint fits in a list across tenants. One tenant's list rejects such a name.
+    """
 
     name: str | None
     tenant: str | None
     endpoint: UUID | None = None
+    matches_nothing: bool = False
 
 
 @query(portal=True)
@@ -70,9 +75,11 @@ async def resolve_consumer(ctx: Context, text: str | None, tenant: str | None) -
         return ConsumerFilter(text, tenant)
     scope = await ctx.resolve_tenants(tenant)
     is_name = bool(await ctx.deps.store(HistoryReader).lookup.endpoints_by_names(scope, [text]))
-    match = None if is_name else await _resolve(ctx, text, scope, "consumer")
-    if match is None:
+    if is_name:
         return ConsumerFilter(text, tenant)
+    match = await _resolve(ctx, text, scope, "consumer")
+    if match is None:
+        return ConsumerFilter(text, tenant, matches_nothing=isinstance(scope, AllTenants))
     only = match.endpoints[0].id if len(match.endpoints) == 1 else None
     # Other customers may use the same name.
     return ConsumerFilter(match.name, tenant if isinstance(scope, str) else match.tenant, only)
@@ -104,7 +111,12 @@ async def _resolve(ctx: Context, text: str, scope: str | AllTenants, field: str)
     endpoint_id = None
     with suppress(ids.InvalidId):
         endpoint_id = ids.parse(ids.ENDPOINT, text)
-    found = await ctx.deps.store(HistoryReader).lookup.endpoint_candidates(scope, text, endpoint_id, _MAX_CANDIDATES)
+    lookup = ctx.deps.store(HistoryReader).lookup
+    if isinstance(scope, AllTenants) and endpoint_id is None:
+        namesakes = await lookup.endpoints_by_names(scope, [text])
+        if len(namesakes) > 1:
+            return EndpointMatch(namesakes[::-1], is_shared=True)
+    found = await lookup.endpoint_candidates(scope, text, endpoint_id, _MAX_CANDIDATES)
     if identified := [endpoint for endpoint in found if endpoint.id == endpoint_id]:
         return EndpointMatch(identified)
     labeled = [endpoint for endpoint in found if endpoint_label(endpoint) == text]

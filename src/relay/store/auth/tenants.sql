@@ -157,7 +157,9 @@ order by t.id limit $limit;
 -- parameters: organization, limit
 -- index: tenants_of_parent
 select array(
-    select t.id from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null order by t.id limit $2
+    -- The `case` hides a filter. Without statistics, the planner would expect one row, and sort every customer.
+    select t.id from tenants t where t.parent <> '' and t.parent = $1 and case when t.removed_at is null then true end
+    order by t.id limit $2
 );
 
 -- name: list_customers_descending

@@ -20,6 +20,10 @@ create table event_types (
     primary key (tenant, type)
 );
 
+-- The types that not every reader gets in the same form.
+create index event_types_restricted on event_types (tenant, type)
+    where channels is not null or feature_flags <> '{}';
+
 -- The JSON Schemas that validate events. A version's text never changes, so processes can cache it.
 create table schemas (
     tenant text not null references tenants,

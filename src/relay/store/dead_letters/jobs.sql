@@ -1,5 +1,5 @@
 -- Bulk re-drives and discards that run in the background.
--- Idioms (docs/internals/sql.md): unmerged query, index match.
+-- Idioms (docs/internals/sql.md): unmerged query, skip scan.
 
 -- name: running_bulk_jobs
 -- parameters: tenant
@@ -8,15 +8,20 @@ select j.* from dead_letter_jobs j where j.tenant = $1 and j.status = 'running' 
 
 -- name: recent_bulk_jobs
 -- parameters: tenant, limit
--- index: dead_letter_jobs_of_tenant, tenants_of_parent
+-- index: dead_letter_jobs_of_tenant, tenants_pkey
 -- Return the jobs of a tenant's latest bulk actions, newest first. An organization's action has a job in each customer
 -- that it covers, and they share their filters, which include the time of the confirmation.
-with jobs as (
+with recursive owners (id) as (
+    select min(j.tenant) from dead_letter_jobs j
+    union all
+    select (select min(j.tenant) from dead_letter_jobs j where j.tenant > o.id) from owners o where o.id is not null
+), jobs as (
     select j.* from dead_letter_jobs j where j.tenant = $1
     union all
-    select j.* from tenants t
+    select j.* from owners o
+    cross join lateral (select * from tenants t0 where t0.id = o.id offset 0) t
     cross join lateral (select * from dead_letter_jobs j0 where j0.tenant = t.id offset 0) j
-    where t.parent <> '' and t.parent = $1 and t.removed_at is null
+    where t.parent = $1 and t.removed_at is null
       and j.actor_tenant <> t.id  -- A customer's own actions stay in its own history.
 ), dated as (
     select j.*, min(j.created_at) over (partition by j.is_discard, j.filters, j.actor) as started_at from jobs j

@@ -85,6 +85,7 @@ class Lookup:
         )
 
     async def endpoints_by_names(self, scope: str | AllTenants, names: Collection[str]) -> list[EndpointCandidate]:
+        """Return up to two current endpoints for each name, or else its newest removed one."""
         return await self._database.fetch(
             "endpoints_by_names",
             tenant=scope if isinstance(scope, str) else scope.organization,

@@ -31,47 +31,63 @@ limit $limit;
 
 -- name: endpoint_candidates
 -- parameters: tenant, includes_customers, id, text, url_pattern, limit
--- index: tenants_of_parent, endpoints_every_name
+-- index: endpoints_every_name, endpoints_pkey, endpoints_reference, endpoints_label, tenants_pkey
 -- Return the current and removed endpoints that have this ID or name, and then those that may have the text as a label.
--- A null tenant stands for every tenant.
-with in_scope as (
-    select $tenant::text as id where $tenant is not null
+-- A null tenant stands for every tenant. The arrays are the keys of endpoints_reference and endpoints_label.
+with by_id_or_name as (
+    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+     where not $includes_customers::boolean and e0.tenant = $tenant::text order by e0.name offset 0)
     union all
-    select t.id from tenants t
-    where $includes_customers::boolean and t.parent <> '' and t.parent = $tenant and t.removed_at is null
+    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+     where $includes_customers and e0.id = $id::uuid offset 0)
     union all
-    select t.id from tenants t where $tenant is null and t.removed_at is null
+    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+     where $includes_customers and array[lower(e0.name), e0.uid, e0.svix_id] && array[lower($text::text)] offset 0)
+), by_label as (
+    select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+    where $includes_customers
+      and array[left(e0.description, 200), left(substring(e0.url from '^(?:[^/?]*://)?([^/?]*)'), 200)]
+          && array[left($text, 200), left(substring($text from '^(?:[^/?]*://)?([^/?]*)'), 200)]
+    offset 0
+), matching as (
+    select * from by_id_or_name e where e.id = $id or $text in (e.name, e.description) or e.url like $url_pattern::text
+    union
+    select * from by_label e where e.description = $text or e.url like $url_pattern
 )
 select e.id, e.tenant, e.name, e.description, e.url, e.removed_at is not null as is_removed
-from in_scope t
-cross join lateral (
-    select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
-    where e0.tenant = t.id
-    order by e0.name offset 0
-) e
-where e.id = $id::uuid
-   or $text::text in (e.name, e.description)
-   or e.url like $url_pattern::text
+from matching e
+where e.tenant = $tenant
+   or (select t.removed_at is null and ($tenant is null or t.parent = $tenant) from tenants t where t.id = e.tenant)
 order by e.id = $id desc, e.name = $text desc, is_removed, e.id desc
 limit $limit;
 
 -- name: endpoints_by_names
 -- parameters: tenant, includes_customers, names text[]
 -- index: endpoints_every_name, endpoints_reference, tenants_pkey
--- Return one endpoint for each name, a current one if possible. A null tenant stands for every tenant.
-select distinct on (e.name) e.id, e.tenant, e.name, e.description, e.url, e.removed_at is not null as is_removed
+-- For each name, return up to two current endpoints, or else the newest removed one. Return the oldest first.
+-- Thousands of customers can share a name, and two show that they do. A null tenant stands for every tenant.
+select e.id, e.tenant, e.name, e.description, e.url, e.removed_at is not null as is_removed
 from unnest($names::text[]) as w (name)
 cross join lateral (
-    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
-     where not $includes_customers::boolean and e0.tenant = $tenant::text and e0.name = w.name offset 0)
+    with named as (
+        select * from (
+            (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+             where not $includes_customers::boolean and e0.tenant = $tenant::text and e0.name = w.name offset 0)
+            union all
+            (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
+             where $includes_customers and array[lower(e0.name), e0.uid, e0.svix_id] && array[lower(w.name)] offset 0)
+        ) e1
+        where e1.name = w.name
+          and (select t.removed_at is null and ($tenant is null or $tenant in (t.id, t.parent))
+               from tenants t where t.id = e1.tenant)
+    ), live as (
+        select * from named n where n.removed_at is null limit 2
+    )
+    select * from live
     union all
-    (select e0.id, e0.tenant, e0.name, e0.description, e0.url, e0.removed_at from endpoints e0
-     where $includes_customers and array[lower(e0.name), e0.uid, e0.svix_id] && array[lower(w.name)] offset 0)
+    (select * from named n where not exists (select from live) order by n.id desc limit 1)
 ) e
-where e.name = w.name
-  and (select t.removed_at is null and ($tenant is null or $tenant in (t.id, t.parent))
-       from tenants t where t.id = e.tenant)
-order by e.name, is_removed, e.id desc;
+order by e.id;
 
 -- name: tenant_labels
 -- parameters: within, tenants

@@ -21,7 +21,8 @@ async def test_entry_is_saved_sent_as_a_test_and_removed(harness):
     assert (HOSTILE in page.text, HOSTILE in page.markup) == (True, False)
     assert "1.000000000000000001" in page.text
     test = f"/console/endpoints/{(await harness.relay.create())['id']}/test"
-    assert 'value="orders/create"' in (await browser.get(test)).markup
+    assert f"{test}?examples=1" in (await browser.get(test)).values("href")
+    assert "orders/create" in (await browser.get(f"{test}?examples=1")).values("value")
     assert (await browser.post(test, {"type": "orders/create", "once": "1"})).status == 303
     assert [each["type"] for each in await harness.relay.pages("/v1/receipts")] == ["orders/create"]
     assert (await browser.post(f"{CATALOG}/orders/create/remove")).status == 303

@@ -32,7 +32,7 @@ async def test_pinned_endpoints_test_page_says_that_the_example_may_differ(harne
     await succeed(harness.relay, "PUT", "/v1/event-types/invoice.paid", {"example": {"total": 1}})
     for name, channels in (("plain", []), ("pinned", [OLD])):
         endpoint = await harness.relay.create(name=name, channels=channels)
-        page = await browser.get(f"/console/endpoints/{endpoint['id']}/test")
+        page = await browser.get(f"/console/endpoints/{endpoint['id']}/test?examples=1")
         assert (OTHER_VERSION in unescape(page.text)) == bool(channels)
 
 
