@@ -8,6 +8,7 @@ needs no standby, but PostgreSQL itself may be configured with synchronous stand
 """
 
 import asyncio
+import math
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 
@@ -16,7 +17,7 @@ from pydantic import Field
 from relay.domain.runtime import Runtime
 from relay.services.response_model import ResponseModel
 from relay.store.db.errors import CannotWrite, DiskFull, LoginRejected, StoreUnavailable, TooManyConnections
-from relay.store.maintenance.health import DISPATCHER, HealthStore
+from relay.store.maintenance.health import DISPATCHER, PROBE_KILOBYTES, SMALL_PROBE_KILOBYTES, HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.barrier import NO_CONFIRMATION, QuorumBarrier
 from relay.store.replication.commit_settings import FSYNC_OFF
@@ -34,6 +35,9 @@ CACHE_FACTOR = 50
 
 HEARTBEAT_CACHE_SECONDS = 0.05
 """How long a missing heartbeat is cached. This check is cheap, and a dispatcher often starts just after a gateway."""
+
+FULL_PROBE_SECONDS = 60.0
+"""After the full test of the disk passes, checks write only a little for this long, or until one fails."""
 
 OK = "ok"
 
@@ -62,6 +66,8 @@ class Readiness:
     ) -> None:
         self._health = health
         self._barrier = barrier
+        self._runtime = runtime
+        self._full_probe_at = -math.inf
         self._late_seconds = late_seconds
         self._check_seconds = check_seconds
         self._all = _CachedChecks(self._check, runtime, self._lacks_quorum)
@@ -113,11 +119,23 @@ class Readiness:
 
     async def _database(self, health: HealthStore) -> str:
         """Check that the database is writable. Also update `warnings` and `_epoch` from its settings."""
-        await health.check_writable()
+        await self._probe_disk(health)
         settings = await health.commit_settings()
         self._epoch = settings.epoch
         self.warnings = () if settings.fsync else (FSYNC_OFF,)
         return OK
+
+    async def _probe_disk(self, health: HealthStore) -> None:
+        now = self._runtime.monotonic()
+        if now >= self._full_probe_at:
+            await health.check_writable(PROBE_KILOBYTES)
+            self._full_probe_at = now + FULL_PROBE_SECONDS
+            return
+        try:
+            await health.check_writable(SMALL_PROBE_KILOBYTES)
+        except CannotWrite:
+            self._full_probe_at = -math.inf
+            raise
 
     async def _synchronous_standbys(self) -> str:
         """Check that the server's synchronous standbys, if it has any, confirm a commit."""

@@ -11,6 +11,7 @@ import pytest
 
 from relay.services import readiness
 from relay.store.db.database import Database
+from relay.store.db.errors import DiskFull
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HealthStore, LagSample
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import FSYNC_OFF, CommitSettings
@@ -90,7 +91,7 @@ async def test_hanging_database_does_not_hang_readiness(harness: Harness) -> Non
     class HangingHealth(HealthStore):
         """A store in which every check returns immediately, except the dispatcher check."""
 
-        async def check_writable(self):
+        async def check_writable(self, _kilobytes):
             return
 
         async def commit_settings(self):
@@ -284,12 +285,29 @@ async def test_result_is_cached_for_a_second(
     assert counting.rounds == 2
 
 
+async def test_disk_gets_its_full_test_once_a_minute_and_after_a_failure(checker, clock, monkeypatch):
+    sizes, free = [], 0
+
+    async def write(_store, kilobytes):
+        sizes.append(kilobytes)
+        if kilobytes > free:
+            raise DiskFull("full")
+
+    monkeypatch.setattr(HealthStore, "check_writable", write)
+    passed = []
+    for seconds, free in [(0, 5000), (10, 5000), (50, 5000), (10, 0), (10, 500), (10, 5000), (10, 5000)]:  # noqa: B007 - `write` reads it
+        clock.now += seconds
+        passed.append((await checker.ingest_checks())["database"] == "ok")
+    assert sizes == [1000, 100, 1000, 100, 1000, 1000, 100]
+    assert passed == [True, True, True, False, False, True, True]
+
+
 @pytest.mark.parametrize(("duration", "cache_seconds"), [(0.001, 1.0), (0.04, 2.0), (1.5, 5.0)])
 async def test_slow_checks_are_cached_longer_up_to_limit(
     checker: readiness.Readiness, counting: CountingHealth, clock: Clock, monkeypatch: pytest.MonkeyPatch,
     duration: float, cache_seconds: float,
 ) -> None:  # fmt: skip # keeps the parameters apart from the fixtures
-    async def slow_writes(_: HealthStore) -> None:
+    async def slow_writes(_: HealthStore, _kilobytes: int) -> None:
         clock.now += duration
 
     monkeypatch.setattr(HealthStore, "check_writable", slow_writes)

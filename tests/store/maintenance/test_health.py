@@ -10,7 +10,14 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.maintenance.health import DISPATCHER, GATEWAY, HEARTBEAT_RETENTION_SECONDS, HealthStore
+from relay.store.maintenance.health import (
+    DISPATCHER,
+    GATEWAY,
+    HEARTBEAT_RETENTION_SECONDS,
+    PROBE_KILOBYTES,
+    SMALL_PROBE_KILOBYTES,
+    HealthStore,
+)
 from tests.store.harness import POLL_SECONDS, Harness, attempt, new_id
 from tests.support.database import Server
 
@@ -58,7 +65,8 @@ async def test_write_check_fails_if_database_is_unavailable(health: HealthStore,
 
 
 @pytest.mark.own_database
-async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore) -> None:
+@pytest.mark.parametrize("kilobytes", [PROBE_KILOBYTES, SMALL_PROBE_KILOBYTES])
+async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore, kilobytes: int) -> None:
     """A test cannot fill the disk, so check that the probe writes to it."""
 
     async def spilled() -> int:
@@ -66,9 +74,9 @@ async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore)
         return int(await harness.value("select temp_bytes from pg_stat_database where datname = current_database()"))
 
     before = await spilled()
-    await health.check_writable()
+    await health.check_writable(kilobytes)
     async with asyncio.timeout(30):
-        while await spilled() < before + 1_000_000:  # noqa: ASYNC110 - polls the server
+        while await spilled() < before + 1000 * kilobytes:  # noqa: ASYNC110 - polls the server
             await asyncio.sleep(POLL_SECONDS)
 
 

@@ -80,9 +80,11 @@ class DeliveryDeadlines:
 
 DEFAULT_DEADLINES = DeliveryDeadlines()
 
-_PROBE_KILOBYTES = 1000
+PROBE_KILOBYTES = 1000
 """Amount of test data written to detect a full disk. It exceeds what PostgreSQL allocates at once to extend a table."""
 
+SMALL_PROBE_KILOBYTES = 100
+"""Enough to exceed the smallest `work_mem`, and so reach the disk."""
 
 SCHEDULED_PER_MEASUREMENT, MAX_SKIPPED_COUNTS = 6_000, 20
 """Counting many scheduled deliveries is slow, so later measurements reuse the count.
@@ -236,7 +238,7 @@ class HealthStore:
         self._idle_timeout_seconds = silent_seconds
         self._measuring_seconds = measuring_seconds
 
-    async def check_writable(self) -> None:
+    async def check_writable(self, kilobytes: int = PROBE_KILOBYTES) -> None:
         """Check that the database can write to disk, leaving no data behind.
 
         Raise `CannotWrite` or `StoreUnavailable` if it cannot.
@@ -245,7 +247,7 @@ class HealthStore:
             async with self._database.transaction() as connection:
                 # With so little memory, the probe's sort has to write a temporary file.
                 await connection.execute("set local work_mem = '64kB'")
-                row = await on(connection).fetch_one("probe_writes", _PROBE_KILOBYTES)
+                row = await on(connection).fetch_one("probe_writes", kilobytes)
         except StoreUnavailable as error:
             if not isinstance(error.__cause__, asyncpg.ConfigurationLimitExceededError):
                 raise
