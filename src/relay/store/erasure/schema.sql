@@ -73,7 +73,7 @@ create trigger receipts_release_payload after update of outcome, void_at on rece
 create table payload_cursors (
     partition smallint primary key,
     next_number bigint not null
-);
+) with (autovacuum_analyze_threshold = 5000);
 
 -- The tenants whose retention changed, so that their stored events must be queued for expiry again.
 create table payload_scans (

@@ -10,7 +10,7 @@
 create table journal_heads (
     partition smallint primary key check (partition between 0 and 15),
     next_number bigint not null default 1
-) with (fillfactor = 25);
+) with (fillfactor = 25, autovacuum_analyze_threshold = 5000);
 insert into journal_heads (partition) select generate_series(0, 15);
 
 -- Events' envelopes and payloads, in a table partition per UTC day.
@@ -99,7 +99,10 @@ create table receipts (
     check (acked + discarded <= greatest(expected, 1)),
     check ((outcome is null) = (closed_at is null)),
     constraint receipts_void_check check (void_at is null or (outcome is null and unrouted_at is null))
-) with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 20000, fillfactor = 47);
+) with (
+    autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 20000, fillfactor = 47,
+    autovacuum_analyze_threshold = 5000
+);
 create index receipts_page on receipts (tenant, id);
 
 -- The unrouted events in the dead-letter queue: by ID, by age, and across tenants.

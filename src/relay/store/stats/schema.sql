@@ -10,7 +10,7 @@ create table recent_attempts (
     failed boolean[] not null,
     acked boolean[] not null,
     attempts integer[] not null
-);
+) with (autovacuum_analyze_threshold = 5000);
 alter table recent_attempts replica identity full;
 create index recent_attempts_shard on recent_attempts (shard, at);
 
