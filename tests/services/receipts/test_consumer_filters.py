@@ -59,6 +59,18 @@ async def test_another_organizations_endpoint_matches_nothing(harness):
             assert await listed(harness, path, consumer=text, tenant="*") == []
 
 
+@pytest.mark.parametrize("field", ["name", "id", "description"])
+async def test_removed_endpoint_is_found_across_customers(harness, field):
+    organization = await create_organization(harness)
+    organization.act_in("ada")
+    endpoint, receipt = await add_dead_letter(harness, description="Ada's shop")
+    await harness.send("DELETE", f"/v1/endpoints/{endpoint['id']}")
+    organization.act_in(None)
+
+    for path in LISTS:
+        assert await listed(harness, path, consumer=endpoint[field], tenant="*") == [receipt]
+
+
 async def test_id_of_a_removed_endpoint_spares_the_one_that_took_its_name(harness):
     removed, old = await add_dead_letter(harness)
     await harness.send("DELETE", f"/v1/endpoints/{removed['id']}")
