@@ -183,12 +183,13 @@ def test_watch_long_polls_and_retries_when_overloaded(offline: Shell) -> None:
         "receipt_id": receipt_id, "type": "a.b", "state": "open", "outcome": None, "reason": None, "timeline": [],
         "deliveries": [{"status": "pending", "state": "pending", "waiting_for": None}],
     }  # fmt: skip
+    delivered = {"status": "acked", "state": "delivered", "waiting_for": None}
     responses = [
         (200, opened),
         (200, opened),
         (503, {"code": "overloaded", "title": "Too many wait"}),
         (200, opened),
-        (200, {**opened, "state": "closed", "outcome": "delivered"}),
+        (200, {**opened, "state": "closed", "outcome": "delivered", "deliveries": [delivered]}),
     ]
     with scripted(without_tenants(lambda _: responses.pop(0))) as api:
         offline.environment["RELAY_URL"] = api.url

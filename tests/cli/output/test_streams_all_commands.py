@@ -23,6 +23,7 @@ from tests.cli.scripted_api import Call, ScriptedApi, ScriptedResponse, scripted
 from tests.support.installation import RELAY, START_SECONDS
 
 RECEIPT_ID = "rcp_" + "1" * 32
+DELIVERED_ID = "rcp_" + "7" * 32
 ENDPOINT_ID = "ep_" + "2" * 32
 KEY_ID = "key_" + "3" * 32
 SOURCE_ID = "src_" + "4" * 32
@@ -278,6 +279,13 @@ RESPONSES = {
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
+    f"GET /v1/receipts/{DELIVERED_ID}": {
+        **RECEIPT,
+        "receipt_id": DELIVERED_ID,
+        "outcome": "delivered",
+        "discarded": 0,
+        "deliveries": [{**DELIVERY, "status": "acked", "state": "delivered"}],
+    },
     f"GET /v1/receipts/{RECEIPT_ID}/excluded-endpoints": {
         "data": [{"name": UNUSUAL_TEXT, "reason": "filter", "text": UNUSUAL_TEXT, "changed_after_event": True}],
         "total": 2,
@@ -313,7 +321,7 @@ READ_COMMANDS = [
     f"deliveries show {DELIVERY_ID}",
     "deliveries count --since 7d",
     "events list",
-    f"events show {RECEIPT_ID} --watch",
+    f"events show {DELIVERED_ID} --watch",
     "customers list",
     f"keys show {KEY_ID}",
     "dlq list",

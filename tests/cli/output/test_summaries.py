@@ -118,7 +118,8 @@ def test_defaults_are_shown_when_they_explain_missing_events(operator, service):
 def test_piped_text_has_every_field(operator, url):
     created = operator.run_json("endpoints", "create", url, "--name", "piped", "--type", "piped")
     text = operator.run("endpoints", "show", "piped", "--text").stdout.decode()
-    assert list(fields_of(text)) == [name for name in created if name not in ("secret", "warnings")]
+    omitted = ("secret", "warnings", "subscription_warnings")
+    assert list(fields_of(text)) == [name for name in created if name not in omitted]
     assert "--json" not in text
 
 
