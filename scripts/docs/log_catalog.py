@@ -256,9 +256,7 @@ def event_fields(kind: type[t.TelemetryEvent]) -> set[str]:
 def reference() -> str:
     """Return the events and fields as Markdown tables for the documentation."""
     lines = ["### Events", "", "| event | level | meaning |", "|---|---|---|"]
-    lines += [f"| `{name}` | {level} | {text} |" for name, (level, text) in events().items() if level != "debug"]
-    debug_names = [f"`{name}`" for name, (level, _) in events().items() if level == "debug"]
-    lines += ["", f"The level `debug` adds these events: {', '.join(debug_names)}."]
+    lines += [f"| `{name}` | {level} | {description} |" for name, (level, description) in events().items()]
     lines += ["", "### Fields", "", "| field | meaning |", "|---|---|"]
     lines += [f"| `{name}` | {description} |" for name, description in FIELDS.items()]
     return "\n".join(lines) + "\n"
