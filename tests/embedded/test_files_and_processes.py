@@ -116,7 +116,7 @@ def test_setting_value_is_escaped() -> None:
     assert str(PostgresSetting("name", "a'b\\c", "why")) == "# why\nname = 'a''b\\\\c'"
 
 
-@pytest.mark.parametrize(("memory", "buffers"), [(128 * 1024**2, "32MB"), (GIB, "128MB"), (64 * GIB, "256MB")])
+@pytest.mark.parametrize(("memory", "buffers"), [(128 * 1024**2, "32MB"), (768 * 1024**2, "48MB"), (64 * GIB, "64MB")])
 def test_shared_buffers_scale_with_memory(memory: int, buffers: str) -> None:
     text = settings_text(ServerEnvironment("18.6", memory, ENVIRONMENT.sockets, 5432, "c"), {})
     assert f"\nshared_buffers = '{buffers}'\n" in text

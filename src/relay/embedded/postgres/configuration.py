@@ -30,7 +30,7 @@ local   replication  all   scram-sha-256
 
 _MIB = 1024 * 1024
 _MIN_BUFFERS = 32 * _MIB
-_MAX_BUFFERS = 256 * _MIB
+_MAX_BUFFERS = 64 * _MIB
 
 DEFAULT_MAX_CONNECTIONS = 100
 
@@ -150,12 +150,10 @@ def _durability() -> Sequence[PostgresSetting]:
 
 
 def _memory(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
-    divisor = 8 if environment.memory >= 1024 * _MIB else 16
-    share = environment.memory // divisor
-    buffers = min(max(share, _MIN_BUFFERS), _MAX_BUFFERS)
+    buffers = min(max(environment.memory // 16, _MIN_BUFFERS), _MAX_BUFFERS)
     return (
         PostgresSetting(
-            "shared_buffers", f"{buffers // _MIB}MB", "At most an eighth of the memory, since the machine is shared."
+            "shared_buffers", f"{buffers // _MIB}MB", "More gains little beside the operating system's cache."
         ),
         PostgresSetting(
             "effective_cache_size",
