@@ -39,7 +39,7 @@ COPY --from=builder /opt/relay /opt/relay
 LABEL org.opencontainers.image.title="Relay" \
     org.opencontainers.image.description="Send and receive webhooks, with a receipt for every event" \
     org.opencontainers.image.licenses="MIT" \
-    org.opencontainers.image.version="0.15.0.dev0"
+    org.opencontainers.image.version="0.15.0"
 ENV PATH=/opt/relay/bin:$PATH PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 WORKDIR /var/lib/relay
 # Use a numeric ID, so that the container runtime can verify that the user is not root.

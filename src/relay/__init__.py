@@ -3,4 +3,4 @@
 Importing this package has no side effects. The build reads the version number from this file.
 """
 
-__version__ = "0.15.0.dev0"
+__version__ = "0.15.0"

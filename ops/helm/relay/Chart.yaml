@@ -2,6 +2,6 @@ apiVersion: v2
 name: relay
 description: Send and receive webhooks, with a receipt for every event
 type: application
-version: 0.15.0-dev.0
-appVersion: 0.15.0.dev0
+version: 0.15.0
+appVersion: 0.15.0
 kubeVersion: ">=1.21.0-0"
