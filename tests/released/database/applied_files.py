@@ -78,6 +78,23 @@ class AppliedFiles:
         read = request("GET", path, scenario.operator | ORGANIZATION)
         scenario.check("credentials", "imported type", read, 200, payload_schema=SCHEMA, feature_flags=["beta"])
         scenario.check("credentials", "customer reads a flagged type", request("GET", path, key), 404)
+        self._schema_with_a_hidden_type(key)
+
+    def _schema_with_a_hidden_type(self, customer_key):
+        """The schema is stored whole, and a customer reads it without the flagged type."""
+        scenario, name = self.scenario, "report.viewed"
+
+        def schema(*types):
+            return {"type": "object", "properties": {"cause": {"enum": list(types)}}}
+
+        whole = schema("report.opened", EVENT_TYPE)
+        self._apply({"event_types": {name: {"payload_schema": whole}}})
+        for reader, headers, expected in (
+            ("organization", scenario.operator | ORGANIZATION, whole),
+            ("customer", customer_key, schema("report.opened")),
+        ):
+            read = request("GET", f"/v1/event-types/{name}", headers)
+            scenario.check("credentials", f"{reader} reads a schema", read, 200, payload_schema=expected)
 
     def _apply(self, config):
         file = self.relay.directory / "applied.json"

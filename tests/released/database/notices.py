@@ -1,4 +1,4 @@
-"""Add an endpoint that subscribes to notices, and has heard of silent sources, a producer and expiring keys."""
+"""Add an endpoint that subscribes to notices, and has heard of silent sources, producers and expiring keys."""
 
 import asyncio
 from datetime import timedelta
@@ -11,6 +11,7 @@ TENANT = {"Relay-Tenant": "acct_notices"}
 PATH = "/notices"
 SOURCES = ("stays-silent", "speaks-again")
 EXPIRING_KEYS = {"expires-soon": timedelta(days=3), "has-expired": timedelta(minutes=-1)}
+REVOKED_KEY = "revoked-in-use"
 # Relay warns only of a long-lived key that is in use.
 _AGE_KEY = "update keys set created_at = '2020-01-01', last_used_at = now(), expires_at = now() + $2 where name = $1"
 
@@ -34,13 +35,24 @@ class Notices:
             keys[name] = scenario.call("POST", "/v1/keys", {"name": name, "scopes": ["ingest"]}, TENANT)["secret"]
             asyncio.run(relay.fetch(_AGE_KEY, name, time_left))
         expired = request("POST", "/v1/events", bearer(keys["has-expired"]), b'{"type": "report.late"}')
+        revoked = request("POST", "/v1/events", bearer(self._revoked_secret()), b'{"type": "report.late"}')
         for _ in range(5):
+            assert send(scenario.client, revoked).status_code == 401
             assert send(scenario.client, expired).status_code == 401
             assert send(scenario.client, invalid).status_code == 422
 
+    def _revoked_secret(self):
+        scenario = self.scenario
+        scenario.call("POST", "/v1/sources", {"name": "reports", "auth": ["bearer"]}, TENANT)
+        key = scenario.call(
+            "POST", "/v1/keys", {"name": REVOKED_KEY, "scopes": ["ingest"], "source": "reports"}, TENANT
+        )
+        scenario.call("DELETE", f"/v1/keys/{key['id']}", headers=TENANT)
+        return key["secret"]
+
     def write_history(self):
         scenario = self.scenario
-        expected = (*SOURCES, *EXPIRING_KEYS, "report.sent")
+        expected = (*SOURCES, *EXPIRING_KEYS, REVOKED_KEY, "report.sent")
 
         def are_reported():
             text = b"".join(each.body for each in scenario.receiver.requests if each.path == PATH).decode()
@@ -58,7 +70,7 @@ class Notices:
         )
         found = scenario.call("GET", "/v1/signals", headers=TENANT)["problems"]
         problems = [{name: each[name] for name in ("kind", "name", "cause")} for each in found]
-        assert {"schema", "key_expired"} <= {each["cause"] for each in problems}
+        assert {"schema", "key_expired", "auth_failed"} <= {each["cause"] for each in problems}
         scenario.check("actions", "open problems", request("GET", "/v1/signals", headers), 200, problems=problems)
         # Otherwise the source could be silent again before the dispatcher checks it.
         patient = request("PATCH", f"/v1/sources/{source['id']}", headers, encode({"expect_every_seconds": 86400}))

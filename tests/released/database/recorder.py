@@ -17,6 +17,7 @@ from tests.released.database import application, certificates, clock, daily_back
 from tests.released.database.applied_files import AppliedFiles
 from tests.released.database.calls import connect, request, send
 from tests.released.database.cancellations import Cancellations
+from tests.released.database.cloud_events import CloudEvents
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.creations import Creations
 from tests.released.database.customers import Customers
@@ -191,6 +192,7 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             AppliedFiles(scenario, relay),
             DeliveryCounts(scenario, relay),
             InternalEvents(scenario),
+            CloudEvents(scenario),
             Emails(scenario, inbox),
             scenario,
         ]
