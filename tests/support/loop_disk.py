@@ -55,6 +55,9 @@ class LoopDisk:
     def restore_power(self):
         """Mount the disk again. First stop everything that uses it."""
         self.unmount()
+        # Another test's mount namespace may have copied the mount. Removing the directory detaches such copies.
+        self.directory.rmdir()
+        self.directory.mkdir()
         self.mount()
 
 
