@@ -3,6 +3,7 @@
 import pytest
 
 from relay.store.recoveries import left_behind
+from relay.store.replays.sender import EventSender
 from relay.wording.left_behind import OVERTAKEN
 from tests.gateway.api.harness import URL
 from tests.services.endpoints.editing import change
@@ -72,6 +73,37 @@ async def test_unfinished_search_still_sends_them(harness, earlier, monkeypatch)
     handler, warnings = await add_handler(harness)
     assert SENDING not in warnings
     assert (await pending(harness, handler)).keys() == earlier
+
+
+@pytest.fixture
+def histories_read(monkeypatch):
+    """Return a list that gets each event whose delivery history a search reads."""
+    read, sendable = [], EventSender.sendable
+
+    def counting(sender, receipts):
+        read.extend(receipts)
+        return sendable(sender, receipts)
+
+    monkeypatch.setattr(EventSender, "sendable", counting)
+    return read
+
+
+async def test_search_stops_once_some_match(harness, source, histories_read):
+    await tick(harness)
+    earlier = {await post(harness, source, github_secret=SECRET) for _ in range(25)}
+    await tick(harness)
+    handler, warnings = await add_handler(harness)
+    assert SENDING in warnings
+    assert 0 < len(histories_read) < len(earlier)
+    assert (await pending(harness, handler)).keys() == earlier
+
+
+@pytest.mark.parametrize("later_events", [30, 300])
+async def test_search_reads_no_history_of_other_senders_events(harness, earlier, histories_read, later_events):
+    await harness.post_batch(later_events)
+    _, warnings = await add_handler(harness)
+    assert SENDING in warnings
+    assert len(histories_read) == len(earlier)
 
 
 async def test_ordered_handler_is_only_offered_them(harness, earlier):
