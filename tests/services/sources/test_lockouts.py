@@ -174,7 +174,7 @@ async def test_a_search_that_ends_early_asks_unless_the_edit_only_adds_types(pro
 
 @pytest.mark.parametrize("field", ASKS)
 async def test_a_failed_check_asks_and_does_not_block_a_write(producer, monkeypatch, field):
-    async def fail(*_):
+    async def fail(*_, **__):
         raise StoreUnavailable("timeout")
 
     monkeypatch.setattr(samples.Samples, "types_of_source", fail)

@@ -26,7 +26,7 @@ async def read_lockouts(ctx: Context, source: SourceRow | None, prepared: Prepar
     since = ctx.deps.runtime.now() - lockouts.RECENT
     samples = ctx.deps.store(StoredEvents).samples
     try:
-        published, is_complete = await samples.types_of_source(source.tenant, names, since)
+        published, is_complete = await samples.types_of_source(source.tenant, names, since, needs_all=may_exclude)
     except StoreUnavailable:
         return [lockouts.UNCHECKED]
     stakes = []

@@ -11,6 +11,8 @@ from relay.store.journal.withholding import find_withheld
 _SOURCE_SAMPLE = (5_000, 1_000, 20)
 """How many of a source's newest events, how many types, and how many events of each type `types_of_source` examines."""
 
+_FIRST_SOURCE_SAMPLE = (20, 0, 0)
+
 
 @dataclass(frozen=True, slots=True)
 class SampledEvent:
@@ -48,8 +50,17 @@ class Samples:
         """Return event types by receipt."""
         return {row["id"]: row["type"] for row in await self._database.fetch("sample_of_source", tenant, source, limit)}
 
-    async def types_of_source(self, tenant: str, names: Sequence[str], since: datetime) -> tuple[list[str], bool]:
-        """Return the types that a source has published since a time, and whether the search was complete."""
+    async def types_of_source(
+        self, tenant: str, names: Sequence[str], since: datetime, *, needs_all: bool
+    ) -> tuple[list[str], bool]:
+        """Return the types that a source has published since a time, and whether the search was complete.
+
+        Unless the caller `needs_all`, the search stops if the source's latest events have any.
+        """
+        if not needs_all:
+            (row,) = await self._database.fetch("recent_types_of_source", tenant, names, since, *_FIRST_SOURCE_SAMPLE)
+            if row["types"]:
+                return row["types"], row["is_complete"]
         (row,) = await self._database.fetch("recent_types_of_source", tenant, names, since, *_SOURCE_SAMPLE)
         return row["types"], row["is_complete"]
 

@@ -40,7 +40,7 @@ order by j.receipt_id desc;
 -- parameters: tenant, source_names text[], since timestamptz, newest_events, max_keys, max_per_type
 -- index: journal_source, receipts_type, journal_pkey, tenants_pkey
 -- Return the types that a source has published to a tenant or its customers, apart from tests.
--- The source's newest events have its common types. For the rare ones, skip from key to key, as `stored_types` does.
+-- The source's newest events have its common types. If it has more, skip from key to key, as `stored_types` does.
 -- Other tenants count toward both limits, so the list is incomplete if both searches end early.
 with recursive kind as (
     (select type_key(r.tenant, r.type) as key, r.tenant, 1 as steps from receipts r
@@ -66,13 +66,15 @@ with recursive kind as (
     select j.* from kind k
     cross join lateral (
         select r0.id, r0.journal_day from receipts r0
-        where type_key(r0.tenant, r0.type) = k.key order by time_slot(r0.id) desc limit $max_per_type
+        where type_key(r0.tenant, r0.type) = k.key and time_slot(r0.id) >= time_slot(first_id_at($since))
+        order by time_slot(r0.id) desc limit $max_per_type
     ) r
     cross join lateral (
         select j0.receipt_id, j0.tenant, j0.source, j0.type, j0.forwarded from journal j0
         where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
     ) j
-    where k.tenant = $tenant::text or (select t.parent from tenants t where t.id = k.tenant) = $tenant
+    where (select count(*) from newest) >= $newest_events
+      and (k.tenant = $tenant::text or (select t.parent from tenants t where t.id = k.tenant) = $tenant)
 ), published as materialized (
     select distinct s.tenant, s.type from sample s
     where s.source = any ($source_names) and s.receipt_id >= first_id_at($since) and not is_source_test(s.forwarded)
