@@ -4,7 +4,7 @@ from unittest.mock import ANY
 
 from tests.released.versions import parse_version
 
-BREAKS = {"`NoTransactionWarning`": ["python_client: relay_client.inbox.NoTransactionWarning*"]}
+BREAKS = {}
 """The deliberate breaks of the latest release's interface.
 
 A key is the text that names the break on this version's upgrade page. Without that text, the break fails the test.
