@@ -12,6 +12,7 @@ _SOURCE_SAMPLE = (5_000, 1_000, 20)
 """How many of a source's newest events, how many types, and how many events of each type `types_of_source` examines."""
 
 _FIRST_SOURCE_SAMPLE = (20, 0, 0)
+"""The same limits for a first try, which reads only the newest events."""
 
 
 @dataclass(frozen=True, slots=True)
