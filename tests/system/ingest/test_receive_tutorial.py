@@ -19,7 +19,7 @@ import stripe
 
 from tests.support.doc_blocks import block
 from tests.support.installation import START_SECONDS, Service, eventually, free_port
-from tests.support.machine import OUTSIDER, new_machine
+from tests.support.machine import INSTALLER, OUTSIDER, new_machine
 from tests.support.packaging import create_repository, install, run_offline
 from tests.support.servers.github import REPO, TOKEN, GitHubStub
 from tests.support.servers.scripted_server import ScriptedServer
@@ -169,10 +169,24 @@ def test_real_handlers_from_a_wheel(embedded_installation, application, tmp_path
     application.expect("/github issues")
 
 
+@pytest.mark.parametrize(
+    ("earlier", "expected"),
+    [([], "127.0.0.1:3000"), (["old:1", "chat:80,[::1]:81"], "chat:80,[::1]:81,127.0.0.1:3000")],
+)
+def test_allowing_the_handlers_keeps_the_allowed_hosts(tmp_path, earlier, expected):
+    settings = tmp_path / "relay.env"
+    settings.write_text("".join(f"RELAY_EGRESS_ALLOW_HOSTS={hosts}\n" for hosts in earlier))
+    script = block(PAGE, "allowed=").text.replace("/etc/relay/relay.env", str(settings)).replace(INSTALLER, "")
+
+    subprocess.run(["bash", "-eu", "-o", "pipefail", "-c", script], check=True, timeout=60)
+
+    assert settings.read_text().splitlines()[-1] == f"RELAY_EGRESS_ALLOW_HOSTS={expected}"
+
+
 @pytest.mark.slow
 @pytest.mark.requires_tool("curl", "git")
 async def test_production_steps_behind_caddy(embedded_installation, application, tmp_path_factory):
-    allow_handlers = block(PAGE, "echo RELAY_EGRESS_ALLOW_HOSTS").text
+    allow_handlers = block(PAGE, "allowed=").text
     install_timer = block(PAGE, "systemctl enable").text
     clone = create_repository(tmp_path_factory.mktemp("repository"))
     handlers = f"127.0.0.1:{application.server.port}"
