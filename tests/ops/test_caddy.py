@@ -1,4 +1,4 @@
-"""The shipped Caddyfile holds requests while Relay restarts. The test takes the steps of relay.service."""
+"""The shipped Caddyfile, on a real Caddy. A restart takes the steps of relay.service."""
 
 import asyncio
 import json
@@ -7,7 +7,9 @@ import httpx
 import psutil
 import pytest
 
+from tests.gateway.api.scopes.routes import ALLOWED
 from tests.support import systemd_units
+from tests.support.doc_blocks import block
 from tests.support.installation import LOOPBACK, START_SECONDS, Installation, eventually
 from tests.support.servers import caddy
 
@@ -77,3 +79,15 @@ async def test_wait_ends_with_502_and_logs_no_credentials(installation, tmp_path
     assert response.status_code == 502
     assert '"status":502' in log
     assert "hidden" not in log
+
+
+async def test_manuals_paths_admit_a_customers_routes_and_no_administration(installation, tmp_path):
+    paths = block("docs/guides/portal.md", "path /api/v1").text
+    edits = {"/readyz\n": f"/readyz\n{paths}\n", "203.0.113.0/24": "203.0.113.1"}
+    customers = {route.split()[1] for route, users in ALLOWED.items() if "viewer" in users}
+    private = {"/metrics", "/console/", "/v1/events", "/v1/keys", "/v1/tenants", "/v1/endpoints/%2e%2e/keys"}
+
+    async with caddy.proxy(tmp_path, installation.gateway().url, wait="30s", edits=edits) as outsider:
+        responses = {path: await outsider.get(path) for path in customers | private}
+
+    assert {path for path, response in responses.items() if "team's addresses" in response.text} == private

@@ -65,8 +65,11 @@ async def running_caddy(directory, url):
 
 
 @asynccontextmanager
-async def proxy(directory, upstream, wait):
-    """Run the shipped Caddyfile, which waits this long for the URL `upstream`. Yield a client of Caddy."""
+async def proxy(directory, upstream, wait, edits=None):
+    """Run the shipped Caddyfile, which waits this long for the URL `upstream`. Yield a client of Caddy.
+
+    `edits` maps a text in the file to its replacement. By default, the client has a team's address.
+    """
     host = f"{LOOPBACK}:{free_port()}"
     text = (ROOT / "ops/caddy/Caddyfile").read_text()
     for old, new in {
@@ -76,6 +79,7 @@ async def proxy(directory, upstream, wait):
         "203.0.113.0/24": LOOPBACK,
         "lb_try_duration 30s": f"lb_try_duration {wait}",
         "/run/relay": str(directory),
+        **(edits or {}),
     }.items():
         assert old in text
         text = text.replace(old, new)
