@@ -2,6 +2,8 @@
 
 import json
 import re
+from datetime import UTC, datetime, timedelta
+from hashlib import sha256
 from uuid import uuid4
 
 import pytest
@@ -9,6 +11,7 @@ import pytest
 from relay.services.dead_letters.models import DeadLettersCounted
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
+from tests.support.doc_blocks import block
 
 PAYLOAD = b'{"invoice": "inv_4711", "amount": 1.10000000000000000001}'
 
@@ -106,6 +109,22 @@ def test_a_deep_and_wide_payload_is_printed_in_proportion_to_its_size(organizati
         assert len(payload) < len(organization.run("events", *arguments).stdout) < 60 * len(payload)
     shown = json.loads(organization.run("events", "show", receipt).stdout, parse_float=str)
     assert shown["payload"] == json.loads(payload, parse_float=str)
+
+
+def test_manuals_monthly_export_has_each_payload_and_its_proof(organization, send):
+    today = datetime.now(UTC).date()
+    receipt, _ = send("ada", "/ok")
+    command = block("docs/tutorials/between-services.md", "relay events list --payloads --all").text
+    dated = re.fullmatch(r"relay (.*) --since \S+ --until \S+ > \S+", command)
+
+    def export(since, until):
+        return json.loads(organization.run(*dated[1].split(), "--since", str(since), "--until", str(until)).stdout)
+
+    (event,) = export(today, today + timedelta(days=2))
+    assert (event["receipt_id"], event["payload"]) == (receipt, json.loads(PAYLOAD))
+    assert event["payload_sha256"] == sha256(PAYLOAD).hexdigest()
+    assert [(each["consumer"], bool(each["acked_at"])) for each in event["deliveries"]] == [("hooks", True)]
+    assert export(today - timedelta(days=30), today) == []
 
 
 def test_a_customers_event_is_found_read_and_resent(organization, send):
