@@ -171,11 +171,15 @@ def test_real_handlers_from_a_wheel(embedded_installation, application, tmp_path
 
 @pytest.mark.parametrize(
     ("earlier", "expected"),
-    [([], "127.0.0.1:3000"), (["old:1", "chat:80,[::1]:81"], "chat:80,[::1]:81,127.0.0.1:3000")],
+    [
+        ("# RELAY_EGRESS_ALLOW_HOSTS=old:1", "127.0.0.1:3000"),
+        ("RELAY_EGRESS_ALLOW_HOSTS=old:1\nRELAY_EGRESS_ALLOW_HOSTS=a:80,[::1]:81", "a:80,[::1]:81,127.0.0.1:3000"),
+        ("  RELAY_EGRESS_ALLOW_HOSTS = a:80", "a:80,127.0.0.1:3000"),
+    ],
 )
 def test_allowing_the_handlers_keeps_the_allowed_hosts(tmp_path, earlier, expected):
     settings = tmp_path / "relay.env"
-    settings.write_text("".join(f"RELAY_EGRESS_ALLOW_HOSTS={hosts}\n" for hosts in earlier))
+    settings.write_text(f"{earlier}\n")
     script = block(PAGE, "allowed=").text.replace("/etc/relay/relay.env", str(settings)).replace(INSTALLER, "")
 
     subprocess.run(["bash", "-eu", "-o", "pipefail", "-c", script], check=True, timeout=60)
