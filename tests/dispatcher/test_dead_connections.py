@@ -30,7 +30,7 @@ STATEMENTS = {
     Loop.RECORDER: b"record_successes",
     Loop.CLAIMER: b"), spent as (",
     Loop.REAPER: b"reaped as (",
-    Loop.RECONCILER: b"with late as materialized",
+    Loop.RECONCILER: statements.text("reconcile").encode(),
     Loop.EXPIRER: b"expire_deliveries",
     Loop.SEQUENCER: b"advance_order_keys",
     Loop.REPLAYER: statements.text("any_due_in_replays").encode(),
@@ -77,6 +77,12 @@ def is_blocked(harness: DispatchHarness, loop: Loop) -> bool:
 
 def closed(harness: DispatchHarness) -> int:
     return sum(each.count for each in harness.emitted(ReceiptsClosed))
+
+
+def test_each_fragment_is_in_a_statement() -> None:
+    """Most cases of the next test are slow, so `make test-ci` would not otherwise notice a rewritten statement."""
+    texts = [statements.text(name).encode() for name in statements.load()]
+    assert [loop for loop, fragment in STATEMENTS.items() if not any(fragment in text for text in texts)] == []
 
 
 @pytest.mark.parametrize("loop", slow_after(1, STATEMENTS))
