@@ -99,8 +99,9 @@ async def test_memory_does_not_grow_with_journal_size(harness: Harness, installa
         await bulk.enqueue(connection, 20_000, queues)
     await verify(installation, ignore, ignore)
     before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    async with harness.database.connection() as connection:
-        await bulk.enqueue(connection, 200_000, queues)
+    for _ in range(10):  # On a busy machine, one connection would reach its time limit.
+        async with harness.database.connection() as connection:
+            await bulk.enqueue(connection, 20_000, queues)
     found = await verify(installation, ignore, ignore)
     assert found.tally.events == 220_000
     assert resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before < 16 * MEBIBYTE
