@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from relay.domain.delivery.request import ErrorClass
 from tests.net.certificate_authority import CertificateAuthority
-from tests.net.conftest import LONG_TIMEOUTS, request, sending
+from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
 from tests.support.servers.scripted_server import OK, ScriptedServer, never_accepting, responding
 
 CA = CertificateAuthority()
@@ -53,6 +53,20 @@ async def test_burst_costs_only_unresponsive_hosts_an_attempt():
             failures = await asyncio.gather(*unresponsive)
     assert {each.error_class for each in results if each.status_code != 200} == {ErrorClass.LOCAL}
     assert {each.error_class for each in failures} == {ErrorClass.CONNECT_TIMEOUT}
+
+
+async def test_delayed_handshake_does_not_excuse_a_host_that_then_hangs():
+    def hang(peer):
+        peer.read_request()
+        peer.wait_for_close()
+
+    with ScriptedServer(hang, tls=CA.issue("127.0.0.1").context()) as hanging:
+        async with sending(limits=replace(ONE_SOCKET_PER_WAKEUP, sweep_seconds=SWEEP_SECONDS)) as harness:
+            with slow_event_loop(SWEEP_SECONDS):
+                results = harness.submit(*[request(hanging.url(), seconds=5.0)] * 5)
+                await hanging.wait_until_async(lambda: len(hanging.requests) == len(results))
+            failures = await asyncio.gather(*results)
+    assert {each.error_class for each in failures} == {ErrorClass.TOTAL_TIMEOUT}
 
 
 async def test_reused_connection_overtakes_new_ones():
