@@ -9,6 +9,7 @@ from relay.domain.delivery.backoff import PATIENT
 from tests.dispatcher.pipeline.scheduling import add_discord_chat
 from tests.support.chats import HOOK, attempts, chat_messages, closed, configure_chat, platforms
 from tests.support.dispatching import TUNING
+from tests.support.installation import eventually
 
 DISPATCHER = replace(TUNING, concurrency=256)
 
@@ -33,6 +34,9 @@ async def test_discord_backlogs_cause_few_refusals(harness, receiver):
 @pytest.mark.slow
 @pytest.mark.timeout(600)
 async def test_200_busy_chats_cause_few_refusals_and_let_another_tenant_pass(harness, receiver):
+    async def are_all_closed():
+        return closed(harness) == 12_000 + len(probes)
+
     await add_backlogs(harness, chats=200, events=60)
     tenant, chat = await add_discord_chat(harness, 4711)
     probes = []
@@ -44,7 +48,8 @@ async def test_200_busy_chats_cause_few_refusals_and_let_another_tenant_pass(har
             await asyncio.sleep(10)
             (receipt,) = await harness.events(1, chat, tenant=tenant)
             probes.append(receipt)
-        await harness.until(lambda: closed(harness) == 12_000 + len(probes), timeout=180)
+        # `harness.until` would count all the telemetry again after each event, and starve the dispatchers.
+        await eventually(are_all_closed, 180, "every event is delivered")
     async with harness.database.connection() as connection:
         longest_wait = await connection.fetchval(
             "select max(date_part('epoch', acked_at - due_at)) from deliveries where endpoint_id = $1", chat
