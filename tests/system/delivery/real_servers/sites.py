@@ -22,7 +22,7 @@ DEADLINE = 120.0
 HANDLER_SECONDS = 0.1
 
 _ATTEMPTS = """
-select a.outcome_class = 'success' as succeeded, a.error_class, a.status_code
+select a.outcome_class = 'success' as succeeded, a.error_class, a.status_code, a.connect_ms
 from deliveries d join all_attempts a on a.delivery_id = d.id join endpoints e on e.id = d.endpoint_id
 where e.name = any($1) and a.outcome_class <> 'deferred'
 """

@@ -7,6 +7,7 @@ import psutil
 import pytest
 
 from relay.extras.loadtest.measurement.memory import tree_mib
+from relay.net.limits import SendLimits
 from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, Service, eventually, free_port
 from tests.system.delivery.real_servers.servers import HTTP2
@@ -41,6 +42,12 @@ def start_under_limits(installation):
 def open_descriptors(relay):
     parent = psutil.Process(relay.pid)
     return max(each.num_fds() for each in [parent, *parent.children()])
+
+
+def is_excused(failure):
+    """Return whether Relay took the blame for a timeout because its burst of handshakes delayed the request."""
+    is_delayed = (failure["connect_ms"] or 0) > SendLimits().sweep_seconds * 1000
+    return failure["error_class"] == "cut_short" and is_delayed
 
 
 async def test_hanging_customers_leave_a_healthy_one_served(installation, tmp_path, record_property):
@@ -81,12 +88,13 @@ async def test_hanging_customers_leave_a_healthy_one_served(installation, tmp_pa
         assert not await site.failures(*hanging), "a customer waited for the others' timeouts"
         await eventually(slots_were_reused, DEADLINE, "more requests have timed out than Relay has slots")
         await site.check()
-        errors = {each["error_class"] for each in await site.failures(*hanging)}
+        errors = {each["error_class"] for each in await site.failures(*hanging) if not is_excused(each)}
 
     record_property("median_delay_seconds", statistics.median(delays))
     record_property("max_delay_seconds", max(delays))
     record_property("max_memory_mib", max(memory))
     record_property("max_descriptors", max(descriptors))
+    assert errors
     assert errors <= {"silence_timeout", "total_timeout"}
     assert max(memory) < LIMIT_MIB
     assert max(descriptors) < SLOTS + OTHER_DESCRIPTORS
